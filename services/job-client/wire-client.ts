@@ -9,7 +9,6 @@ import type { Logger } from '../../shared/log/logger.js';
 import type { Clock } from '../../shared/time/clock.js';
 import type { CallDeps } from './discover/call-owner.js';
 import { Cutoff } from './discover/cutoff.js';
-import { OldTrackers } from './discover/old-trackers.js';
 import type { Router } from './discover/router.js';
 import { TrackerClients } from './discover/tracker-clients.js';
 import { Drain } from './unsent/drain.js';
@@ -65,12 +64,11 @@ export function wireClient(options: WireClientOptions): ClientDeps {
   const { router, log, clock, submitTimeoutMs: timeoutMs } = options;
   const clients = new TrackerClients(clock, options.access, options.agent);
   const cutoff = new Cutoff();
-  const oldTrackers = router.isGateway ? undefined : new OldTrackers(clients, clock);
   const throttle = new LogThrottle(clock);
   const warn = (warning: string): void => {
     if (throttle.shouldLog(warning)) log.warn('job.warning', { warning });
   };
-  const deps: CallDeps = { router, clients, clock, cutoff, oldTrackers, warn };
+  const deps: CallDeps = { router, clients, clock, cutoff, warn };
   const store = openStore(options);
   const wakeDrain = (): void => drain?.wake();
   const unsentJobs = store === undefined ? undefined : new UnsentJobs(store, log, clock, () => drain?.stored());

@@ -5,7 +5,7 @@ import { checkBuiltIn, withoutSecrets } from './built-in-jobs.js';
 import { withSecretsOf } from './kept-values.js';
 import { checkJob } from './check-job.js';
 import { readJob } from './read-job.js';
-import { demandedCapabilities, versionedFields, withoutInspected } from './job-tree.js';
+import { demandedCapabilities, withoutInspected } from './job-tree.js';
 
 const check = (job: Job): Job => checkJob({ task_id: 't', node_group: 'g', ...job });
 
@@ -89,8 +89,7 @@ describe('plain variables', () => {
     expect(withSecretsOf(job, { script: withPlain }).script.plain_variables).toEqual([]);
   });
 
-  it('needs new trackers for plain variables, but no new workers', () => {
-    expect(versionedFields(flow)).toContainEqual({ name: 'script.plain_variables', since: '0.23.0' });
+  it('needs no capability of workers for plain variables', () => {
     expect(demandedCapabilities(flow)).toEqual([]);
   });
 });

@@ -51,8 +51,6 @@ export interface JobField<Value> {
    * reason why it is refused.
    */
   inSteps: 'own' | 'merged' | { refused: string };
-  /** First release whose JobTrackers know the field. It is refused while an older one is registered. */
-  since?: string;
   /**
    * The capability that a worker needs, if dropping the field would make it do wrong work. The job and each run around
    * it then demand the tag `lts.can:NAME`, which only workers that know the field have.
@@ -62,14 +60,12 @@ export interface JobField<Value> {
   laterMembers?: Readonly<Record<string, LaterMember>>;
 }
 
-/** A member of a field that older JobTrackers and workers would drop. */
+/** A member of a field that some workers would drop. */
 export interface LaterMember {
-  /** First release whose JobTrackers know the member. */
-  since: string;
   /** The values that are new. Default: all but the empty one. */
   values?: readonly unknown[] | RegExp;
-  /** The capability of the worker that splits the job into shards, or runs its workflow. Unset if it may drop the member. */
-  capability?: string;
+  /** The capability of the worker that splits the job into shards, or runs its workflow. */
+  capability: string;
 }
 
 /**

@@ -22,12 +22,6 @@ it('gives each field of the contract a form that fits its type', () => {
   expect(unfit.map(({ name }) => name)).toEqual([]);
 });
 
-it('names the first release of each field that came after 0.14.1, whose trackers would ignore it', () => {
-  const isOld = ({ id }: protobuf.Field): boolean => id <= 41 || (id >= 50 && id <= 53) || id >= 1_000;
-  const lacking = fields.filter((field) => !isOld(field) && jobFieldNamed(field.name)?.since === undefined);
-  expect(lacking.map(({ name }) => name)).toEqual([]);
-});
-
 it('knows all maps in a job', () => {
   const types = (jobMessage().parent as protobuf.Namespace).nestedArray.filter((type) => type instanceof protobuf.Type);
   const maps = types.flatMap(({ fieldsArray }) => fieldsArray.flatMap(({ name, map }) => (map ? [name] : [])));

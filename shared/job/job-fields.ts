@@ -5,7 +5,6 @@ import type { RetryPolicy } from '../grpc/generated/lts/v1/RetryPolicy.js';
 import { dataPeriodCheck } from '../calendar/data-period.js';
 import { inputsCheck, rerunCheck, workflowCheck } from '../workflow/workflow-fields.js';
 import { partStepName } from '../workflow/step-elsewhere.js';
-import { undoesSince } from '../workflow/undoes.js';
 import { builtInFields, withBuiltInType } from './built-in-jobs.js';
 import { placementCheck } from './check-placement.js';
 import { scheduleChecks as schedule } from './check-schedule.js';
@@ -45,12 +44,10 @@ import {
   taskIdCheck,
 } from './job-names.js';
 import type { JobField, JobFieldName, JobFields } from './job-field.js';
-import { runStateSince } from './run-state.js';
 import { waitCheck } from './wait.js';
 import { shardCheck, shardingCheck } from './sharding.js';
 import { validTraceParent, validTraceState } from '../trace/trace-context.js';
 import { streamCheck } from '../stream/settings.js';
-import { anyNameSince } from './names/name-rule.js';
 import { olderSignalForm, olderStepForm, otherThan } from './names/older-names.js';
 
 const retryPolicyMembers = message({
@@ -105,14 +102,14 @@ const timetableField = {
 const schedulerField = { ...rootField, writer: 'attempt', inSteps: { refused: 'only the scheduler sets it' } } as const;
 
 /** A field that is converted or removed before the job is stored. */
-const inputField = { ...rootField, kind: 'identity', form: 'text', since: '0.24.0' } as const;
+const inputField = { ...rootField, kind: 'identity', form: 'text' } as const;
 
 /** A member that decides which steps or shards begin, and when. */
-export const flowMember = { since: '0.20.0', capability: 'flow' } as const;
-const laterFlowMember = { since: '0.23.0', capability: 'flow2' } as const;
-const archiveMember = { since: '0.24.0', capability: 'archive-options' } as const;
-const nameMember = { since: anyNameSince, capability: 'names' } as const;
-const allocationMember = { since: '0.23.0', capability: 'allocation' } as const;
+export const flowMember = { capability: 'flow' } as const;
+const laterFlowMember = { capability: 'flow2' } as const;
+const archiveMember = { capability: 'archive-options' } as const;
+const nameMember = { capability: 'names' } as const;
+const allocationMember = { capability: 'allocation' } as const;
 
 /** An older worker would take the proxy of a part for an ordinary workflow, and submit its job under another id. */
 const newerStepNames = new RegExp(`^${partStepName.replace('.', '\\.')}$|${otherThan(olderStepForm).source}`, 's');
@@ -152,8 +149,8 @@ export const jobFields: JobFields = {
     inSteps: { refused: 'a step begins after others; give the time to the workflow' },
   },
   delay: { ...inputField, check: durationText, inSteps: { refused: 'put a step with `wait` before this one' } },
-  start_within: { ...attemptField, check: milliseconds, form: 'number', inShards: false, since: '0.20.0' },
-  limit_key: { ...rootField, inSteps: 'own', check: limitKeyCheck, form: 'text', since: '0.20.0' },
+  start_within: { ...attemptField, check: milliseconds, form: 'number', inShards: false },
+  limit_key: { ...rootField, inSteps: 'own', check: limitKeyCheck, form: 'text' },
   max_retry_times: { ...attemptField, check: whole(0, 1_000, ''), form: 'number' },
   retry_policy: { ...attemptField, check: retryPolicyCheck, form: 'message' },
   need_feedback: { ...resultField, check: flag, form: 'flag' },
@@ -164,12 +161,12 @@ export const jobFields: JobFields = {
     names: (group, job) => ({ groups: job.need_feedback ? [group] : [] }),
   },
   replace_on_exist: { ...rootField, kind: 'identity', check: flag, form: 'flag' },
-  ignore_on_exist: { ...rootField, kind: 'identity', check: flag, form: 'flag', since: '0.23.0' },
-  passes_messages: { ...rootField, kind: 'identity', check: flag, form: 'flag', since: '0.25.0' },
+  ignore_on_exist: { ...rootField, kind: 'identity', check: flag, form: 'flag' },
+  passes_messages: { ...rootField, kind: 'identity', check: flag, form: 'flag' },
   same_type_only: { ...rootField, kind: 'identity', check: flag, form: 'flag' },
   warn_other_type: { ...rootField, kind: 'identity', check: flag, form: 'flag' },
-  max_debounce: { ...rootField, kind: 'identity', check: milliseconds, form: 'number', since: '0.23.0' },
-  suspended: { ...timetableField, kind: 'identity', check: flag, form: 'flag', since: '0.20.0' },
+  max_debounce: { ...rootField, kind: 'identity', check: milliseconds, form: 'number' },
+  suspended: { ...timetableField, kind: 'identity', check: flag, form: 'flag' },
   execution_timeout: { ...attemptField, check: milliseconds, form: 'number' },
   on_worker_loss: { ...attemptField, check: oneOf(['REQUEUE', 'FAIL'], 'ON_WORKER_LOSS_'), form: 'text' },
   max_lost: { ...attemptField, check: whole(1, 1_000, ''), form: 'number' },
@@ -192,42 +189,38 @@ export const jobFields: JobFields = {
   start_time: { ...timetableField, check: time, form: 'time' },
   end_time: { ...timetableField, check: time, form: 'time' },
   daily_window: { ...timetableField, check: schedule.daily_window, form: 'message' },
-  calendar: { ...timetableField, check: schedule.calendar, form: 'message', since: '0.20.0' },
+  calendar: { ...timetableField, check: schedule.calendar, form: 'message' },
   data_period: {
     ...rootField,
     kind: 'content',
     check: dataPeriodCheck,
     form: 'message',
-    since: '0.20.0',
     capability: 'period',
   },
   placement: {
     ...attemptField,
     check: placementCheck,
     form: 'message',
-    since: '0.7.0',
-    laterMembers: { resources: { since: '0.20.0', capability: 'resources' } },
+    laterMembers: { resources: { capability: 'resources' } },
   },
   sharding: {
     ...contentField,
     check: shardingCheck,
     form: 'message',
     inShards: false,
-    since: '0.7.0',
     laterMembers: {
       max_parallel: flowMember,
       loads: allocationMember,
-      every_index: { since: '0.25.0', capability: 'every-index' },
+      every_index: { capability: 'every-index' },
       allocation: { ...allocationMember, values: ['SHARD_ALLOCATION_CUSTOM'] },
     },
   },
-  stream: { ...attemptField, check: streamCheck, form: 'message', since: '0.23.0', capability: 'stream' },
+  stream: { ...attemptField, check: streamCheck, form: 'message', capability: 'stream' },
   shard: { ...schedulerField, kind: 'content', check: shardCheck, form: 'message' },
   parent: {
     ...schedulerField,
     check: parentCheck,
     form: 'message',
-    since: '0.7.0',
     // The owner of the group itself refuses an `instance_id` of another group, without reading the store.
     names: ({ repeats }) => ({ runs: repeats ? [repeats] : [] }),
   },
@@ -241,14 +234,13 @@ export const jobFields: JobFields = {
     form: 'message',
   },
   known_result: { ...schedulerField, writer: 'scheduler', check: text(Number.POSITIVE_INFINITY), form: 'text' },
-  secrets: { ...contentField, check: secretsCheck, form: 'json', since: '0.16.0', capability: 'secrets' },
+  secrets: { ...contentField, check: secretsCheck, form: 'json', capability: 'secrets' },
   script: {
     ...contentField,
     check: builtInFields.script,
     form: 'message',
     laterMembers: {
-      plain_variables: { since: '0.23.0' },
-      archive_url: { since: '0.23.0', capability: 'archive' },
+      archive_url: { capability: 'archive' },
       archive_headers: archiveMember,
       folder: { ...archiveMember, values: /^[^/]/ },
     },
@@ -277,27 +269,25 @@ export const jobFields: JobFields = {
     check: waitCheck,
     form: 'message',
     inShards: false,
-    since: runStateSince,
     capability: 'wait',
     laterMembers: { signal: { ...nameMember, values: otherThan(olderSignalForm) } },
   },
   // The result of a failed script has its last output.
   inputs: { ...schedulerField, kind: 'content', check: inputsCheck, form: 'json', inShards: true, hide: () => ({}) },
   rerun: { ...schedulerField, writer: 'operator', check: rerunCheck, form: 'message' },
-  followers: { ...rootField, check: listOf(taskIdCheck, 10), form: 'json', since: '0.10.0' },
+  followers: { ...rootField, check: listOf(taskIdCheck, 10), form: 'json' },
   follows_all: { ...rootField, check: listOf(taskIdCheck, 100), form: 'json' },
   workflow: {
     ...contentField,
     check: workflowCheck(stepJobCheck),
     form: 'json',
     inShards: false,
-    since: '0.10.0',
     laterMembers: {
       max_parallel: flowMember,
       'steps.for_each': flowMember,
       'steps.on_any_failure': flowMember,
-      'steps.undoes': { since: undoesSince, capability: 'undoes', values: [true, false] },
-      'steps.undone_steps': { since: '0.25.0', capability: 'undone-steps' },
+      'steps.undoes': { capability: 'undoes', values: [true, false] },
+      'steps.undone_steps': { capability: 'undone-steps' },
       total_timeout: laterFlowMember,
       'steps.name': { ...nameMember, values: newerStepNames },
       'steps.for_each.signal_suffix': laterFlowMember,

@@ -42,7 +42,6 @@ function isSet(value: unknown, { writer, names }: JobField<unknown>): boolean {
 
 const rowsWithNames: Rows = jobFieldRows.filter(([, { names }]) => names !== null);
 const rowsWithHide: Rows = jobFieldRows.filter(([, { hide }]) => hide !== null);
-const rowsWithSince: Rows = jobFieldRows.filter(([, { since }]) => since !== undefined);
 const rowsWithMembers: Rows = jobFieldRows.filter(([, { laterMembers }]) => laterMembers !== undefined);
 const rowsWithCapability: Rows = jobFieldRows.filter(([, { capability }]) => capability !== undefined);
 
@@ -78,12 +77,12 @@ export function withoutInspected<T extends AnyJob>(job: T): T {
   };
 }
 
-/** The later members that are set in a job or in its steps, each with its path as name. */
-function setMembers(job: AnyJob): (LaterMember & { name: string })[] {
-  return setFields(job, rowsWithMembers).flatMap(({ name, row, value }) =>
+/** The later members that are set in a job or in its steps. */
+function setMembers(job: AnyJob): LaterMember[] {
+  return setFields(job, rowsWithMembers).flatMap(({ row, value }) =>
     Object.entries(row.laterMembers ?? {})
       .filter(([member, later]) => hasMember(value, member.split('.'), later.values))
-      .map(([member, later]) => ({ ...later, name: `${name}.${member}` })),
+      .map(([, later]) => later),
   );
 }
 
@@ -98,30 +97,19 @@ function hasMember(value: unknown, path: readonly string[], wanted?: LaterMember
 
 const laterMembers = rowsWithMembers.flatMap(([, row]) => Object.values(row.laterMembers ?? {}));
 
-/** The fields and members of a job that the first JobTrackers did not know, each with its release. */
-export function versionedFields(job: AnyJob): { name: string; since: string }[] {
-  const fields = setFields(job, rowsWithSince).map(({ name, row: { since = '' } }) => ({ name, since }));
-  return [...fields, ...setMembers(job)];
-}
-
 /** The tag of the workers that have the capability of a field or member. */
 export const tagOf = ({ capability }: { capability?: string }): string => `lts.can:${capability}`;
 
 /** The tags by which a worker of this release announces the fields that it knows. */
 export const capabilityTags: readonly string[] = [
   ...new Set(
-    [...rowsWithCapability.map(([, row]) => row), ...laterMembers.filter(({ capability }) => capability)].map(tagOf),
+    [...rowsWithCapability.map(([, row]) => row), ...laterMembers].map(tagOf),
   ),
 ];
 
 /** The tags among `capabilityTags` that the worker of a job must have. */
 export function demandedCapabilities(job: AnyJob): string[] {
   const tags = setFields(job, rowsWithCapability).map(({ row }) => tagOf(row));
-  if (job.sharding || job.workflow || job.script?.archive_url)
-    tags.push(
-      ...setMembers(job)
-        .filter(({ capability }) => capability)
-        .map(tagOf),
-    );
+  if (job.sharding || job.workflow || job.script?.archive_url) tags.push(...setMembers(job).map(tagOf));
   return [...new Set(tags)];
 }

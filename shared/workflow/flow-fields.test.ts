@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { decodeJob, encodeJob } from '../grpc/codecs/job-codec.js';
 import type { Step } from '../grpc/generated/lts/v1/Step.js';
 import { checkJob } from '../job/check-job.js';
-import { demandedCapabilities, versionedFields } from '../job/job-tree.js';
+import { demandedCapabilities } from '../job/job-tree.js';
 import { sizedMark } from '../text/truncated.js';
 import { type BegunStep, nextSteps, planSteps } from './plan-steps.js';
 
@@ -61,18 +61,16 @@ it.each<[string, object]>([
   ['workflow.max_parallel', { workflow: { steps: [list], max_parallel: 1 } }],
   ['workflow.steps.for_each', { workflow: { steps: [list, each] } }],
   ['workflow.steps.on_any_failure', { workflow: { steps: [list, alarm] } }],
-])('keeps %s from older workers and trackers, also in a step', (name, work) => {
+])('keeps %s from workers that lack it, also in a step', (_name, work) => {
   for (const job of [checked(work), checked({ workflow: { steps: [{ name: 'outer', job: work }] } })]) {
     expect(demandedCapabilities(job)).toEqual(['lts.can:flow']);
-    expect(versionedFields(job)).toContainEqual(expect.objectContaining({ name, since: '0.20.0' }));
   }
   expect(demandedCapabilities(checked({ workflow: { steps: [{ ...list, job: { sharding: {} } }] } }))).toEqual([]);
 });
 
-it.each([true, false])('keeps undoes: %s from older workers and trackers', (undoes) => {
+it.each([true, false])('keeps undoes: %s from workers that lack it', (undoes) => {
   const job = checked({
     workflow: { steps: [{ name: 'outer', job: { workflow: { steps: [{ ...list, undoes }] } } }] },
   });
   expect(demandedCapabilities(job)).toEqual(['lts.can:undoes']);
-  expect(versionedFields(job)).toContainEqual(expect.objectContaining({ since: '0.24.0' }));
 });

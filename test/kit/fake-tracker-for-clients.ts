@@ -58,8 +58,6 @@ export class FakeTrackerForClients {
   ) => {
     throw new LtsError('NOT_FOUND', `there is no schedule ${taskId}`);
   };
-  /** Methods of ScheduleService that it lacks, as an earlier release does. Set them before the start. */
-  lacks: readonly string[] = [];
   /** The instances that ListInstances returns. */
   instances: Instance[] = [];
   map: ClusterMap | undefined;
@@ -90,7 +88,7 @@ export class FakeTrackerForClients {
         }),
       ) as UntypedHandleCall,
     });
-    const methods = Object.keys(contract.ScheduleService.service).filter((name) => !this.lacks.includes(name));
+    const methods = Object.keys(contract.ScheduleService.service);
     this.#server.addService(
       contract.ScheduleService.service,
       Object.fromEntries(

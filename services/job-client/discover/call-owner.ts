@@ -7,7 +7,6 @@ import type { UnaryCall } from '../../../shared/grpc/unary-call.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { callInNamespace } from '../../../shared/namespace/calls.js';
 import type { Cutoff } from './cutoff.js';
-import type { OldTrackers } from './old-trackers.js';
 import { isSureRefusal, isTransient, OwnerSearch, toCallError } from './owner-search.js';
 import type { Router } from './router.js';
 import type { TrackerClients } from './tracker-clients.js';
@@ -17,8 +16,6 @@ export interface CallDeps {
   clients: TrackerClients;
   clock: Clock;
   cutoff?: Cutoff;
-  /** Undefined if jobs go to a gateway, which checks the trackers itself. */
-  oldTrackers?: OldTrackers | undefined;
   /** Logs a warning about a request that was accepted. */
   warn?: (warning: string) => void;
   /** Metadata with the token of the caller for which `sendBatch` submits. Default: the token of this process. */

@@ -4,11 +4,9 @@ import { mayRepeat, type Reason, reasons } from '../../../shared/errors/reasons.
 import type { SubmitJobsResponse__Output } from '../../../shared/grpc/generated/lts/v1/SubmitJobsResponse.js';
 import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import { rejectedResult } from '../../../shared/grpc/submit-refusal.js';
-import { versionedFields } from '../../../shared/job/job-tree.js';
-import { isOlder, releaseWith } from '../../../shared/older-releases.js';
 import type { CallDeps } from '../discover/call-owner.js';
 import { isTransient, OwnerSearch, toCallError } from '../discover/owner-search.js';
-import { fieldsOf, isAwaited, type PendingJob } from './pending-job.js';
+import { isAwaited, type PendingJob } from './pending-job.js';
 import { mayCallHaveStored, mayResultBeStored } from './unknown-outcome.js';
 
 /** Jobs that no tracker accepted in time. Those with `mayBeStored` may have been accepted after all. */
@@ -97,42 +95,15 @@ async function sendTo(deps: CallDeps, search: OwnerSearch, address: string, jobs
   if (address === '') return { jobs, progress: false };
   let response: SubmitJobsResponse__Output;
   try {
-    const send = (): Promise<SubmitJobsResponse__Output> => submitKnown(deps, search, address, jobs);
+    const send = (): Promise<SubmitJobsResponse__Output> => submitJobs(deps, address, jobs, search.tryTimeoutMs);
     response = await (deps.cutoff?.run(send) ?? send());
   } catch (error) {
-    deps.oldTrackers?.forget(address);
     if (mayCallHaveStored(error)) for (const job of jobs) job.mayBeStored = true;
     const known = error instanceof LtsError ? error : toCallError(error, address, deps.router.advice);
     return onCallError(deps, search, address, jobs, known);
   }
   for (const { reason, message } of response.results) if (message && !reason) deps.warn?.(message);
   return onAnswer(search, address, jobs, response);
-}
-
-/** Submits the jobs, except those with a field that the tracker would ignore. They get the answer OLDER_TRACKER. */
-async function submitKnown(
-  deps: CallDeps,
-  search: OwnerSearch,
-  address: string,
-  jobs: PendingJob[],
-): Promise<SubmitJobsResponse__Output> {
-  const { oldTrackers } = deps;
-  if (oldTrackers === undefined || oldTrackers.isCurrent(address))
-    return submitJobs(deps, address, jobs, search.tryTimeoutMs);
-  const laterFields = jobs.map(({ bytes }) => versionedFields(fieldsOf(bytes)));
-  const mustAsk = laterFields.some((fields) => fields.length > 0);
-  if (!mustAsk) oldTrackers.countPlain(address, jobs.length, search.tryTimeoutMs);
-  const release = mustAsk ? await oldTrackers.releaseAt(address, search.tryTimeoutMs) : undefined;
-  if (release === undefined) return submitJobs(deps, address, jobs, search.tryTimeoutMs);
-  const refusals = jobs.map(({ instanceId }, at) => {
-    const field = laterFields[at]?.find(({ since }) => isOlder(release, since));
-    if (field === undefined) return undefined;
-    const message = `${field.name} needs all JobTrackers on version ${releaseWith(field.since)} or newer; update ${address}, or stop it`;
-    return rejectedResult(instanceId, { reason: 'OLDER_TRACKER', message });
-  });
-  const known = jobs.filter((_, at) => refusals[at] === undefined);
-  const results = known.length === 0 ? [] : (await submitJobs(deps, address, known, search.tryTimeoutMs)).results;
-  return { results: refusals.flatMap((refusal) => refusal ?? results.shift() ?? []) };
 }
 
 async function submitJobs(

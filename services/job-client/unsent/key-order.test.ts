@@ -175,32 +175,3 @@ it('sorts the entries of a dead neighbour in among its own', async () => {
   await drainUntil(heir, () => accepted.size === 4);
   expect([...accepted]).toEqual(['a.1', 'a.2', 'a.3', 'a.4']);
 });
-
-it('keeps stored and new jobs from a tracker that would ignore their key, until it is updated', async () => {
-  const client = open();
-  await submit(client, 'a.1', 'stored');
-  tracker.lacks = ['PreviewCalendar'];
-  await tracker.start(port);
-  await drainUntil(client, () => accepted.has('stored'));
-  await submit(client, 'b.1', 'new');
-  await drainUntil(client, () => accepted.has('new'));
-  expect([...accepted]).toEqual(['stored', 'new']);
-  tracker.stop();
-  tracker = await newTracker().start(port);
-  await drainUntil(client, () => accepted.size === 4);
-  expect([...accepted].slice(2).toSorted()).toEqual(['a.1', 'b.1']);
-});
-
-it.each([
-  ['0.14.1', ['PreviewCalendar'], ['placed', 'plain']],
-  ['0.1.0', ['PreviewCalendar', 'ListScheduleVersions'], ['plain']],
-])('sends a tracker of %s only the fields that it knows', async (_, lacks, tasks) => {
-  const client = open();
-  const job = { task_id: 'placed', node_group: 'g', placement: { order: 'FIRST' } };
-  client.submitter.submit(fromValues(job, '', new ResultList(1), 0));
-  await submit(client, 'plain');
-  tracker.lacks = lacks;
-  await tracker.start(port);
-  await drainUntil(client, () => tasks.every((task) => accepted.has(task)));
-  expect([...accepted].toSorted()).toEqual(tasks);
-});

@@ -14,13 +14,9 @@ import { checkIdTime } from './check-id.js';
 import type { DiskGuard } from '../queue/disk-guard.js';
 import type { Enrollment } from './enrollment.js';
 
-/** A broadcast with a field that trackers of 0.24.0 do not know. */
-const everyIndex = { broadcast: true, every_index: true };
-
 /** Opens an admission before a pipeline of this depth and size, which group "flood" has filled. */
 function open(
-  pipeline: { depth: number; bytes: number },
-  older: { nodeId: string; version: string }[] = [],
+  pipeline: { depth: number; bytes: number }
 ): {
   submit: (nodeGroup: string) => Promise<string | undefined>;
   groups: OwnedGroups;
@@ -58,7 +54,6 @@ function open(
     checkId: (id, now, mayBeAhead) => checkIdTime(id, now, 1_000, mayBeAhead),
     clock,
     newId,
-    view: { older },
     runParts: {
       added: nothing,
       notStored: nothing,
@@ -100,35 +95,6 @@ describe('Admission', () => {
       'SUBMIT_OUTCOME_ACCEPTED ',
       'SUBMIT_OUTCOME_ACCEPTED ',
     ]);
-  });
-
-  it('puts off the jobs of a key behind one that waits for an update of the trackers', async () => {
-    const { admission } = open({ depth: 0, bytes: 0 }, [{ nodeId: 't9', version: '0.24.0' }]);
-    const jobs = [{ limit_key: 'a', task_id: '订单' }, { limit_key: 'a' }, { limit_key: 'b' }, {}];
-    const results = await admission.submit(
-      jobs.map((job) => encodeJob({ task_id: newId(), node_group: 'g', ...job })),
-      true,
-    );
-    expect(results.map(({ reason }) => reason)).toEqual(['OLDER_TRACKER', 'OLDER_TRACKER', undefined, undefined]);
-  });
-
-  it('refuses a new field while an older tracker could take over the group', async () => {
-    const older = [{ nodeId: 't9', version: '0.24.0' }];
-    const { admission } = open({ depth: 0, bytes: 0 }, older);
-    const jobs = [{ sharding: everyIndex }, { placement: { nodes: ['a'] } }].map((more, i) =>
-      encodeJob({ task_id: `t${i}`, node_group: 'g', ...more }),
-    );
-    const reasons = async () => (await admission.submit(jobs, false)).map(({ reason }) => reason);
-    expect(await reasons()).toEqual(['OLDER_TRACKER', undefined]);
-    older.pop();
-    expect(await reasons()).toEqual([undefined, undefined]);
-  });
-
-  it('refuses a new field of a step, too, while an older tracker could take over the group', async () => {
-    const { admission } = open({ depth: 0, bytes: 0 }, [{ nodeId: 't9', version: '0.24.0' }]);
-    const workflow = { steps: [{ name: 'a', job: { sharding: everyIndex } }] };
-    const job = encodeJob({ task_id: 't', node_group: 'g', type: 'lts.workflow', workflow });
-    expect(await admission.submit([job], false)).toMatchObject([{ reason: 'OLDER_TRACKER' }]);
   });
 
   it.each([false, true])('refuses a field of a later release and a result without a run (late: %s)', async (late) => {

@@ -78,7 +78,6 @@ export class Admission {
       };
       pipeline.endBundles();
       jobs.forEach((bytes, index) => this.#admit(bytes, fromFailStore, (result) => reply(index, result)));
-      this.#checks.forgetRefusedKeys();
     });
   }
 

@@ -1,23 +1,16 @@
 /*
  * Chooses the ids of parts whose names are numbers with leading zeros. Trackers up to 0.24.0 give such a part the id of the
- * plain number. The part must keep that id where it is stored already, and must get it while such a tracker may take over
- * its run. Otherwise it would be stored twice, and run twice.
+ * plain number. The part must keep that id where it is stored already. Otherwise it would be stored twice, and run twice.
  */
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { anyNameSince } from '../../../shared/job/names/name-rule.js';
-import { isOlder } from '../../../shared/older-releases.js';
 import { olderPartIdOf, paddedForm, partIdOf } from '../../../shared/workflow/part-id.js';
-import type { ClusterView } from '../lead/cluster-view.js';
-import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
 import type { WithStatus } from '../store/status-store.js';
 import { isInBatchOfPart, runIdOf } from './to-part.js';
 
 interface PaddedPartDeps {
   groups: Pick<OwnedGroups, 'executions'>;
-  pipeline: Pick<CommitPipeline, 'barrier'>;
   store: WithStatus<'findInstance' | 'findStates'>;
-  view: Pick<ClusterView, 'older'>;
 }
 
 export class PaddedParts {
@@ -26,8 +19,6 @@ export class PaddedParts {
   readonly #newest = new WeakMap<Execution, Promise<string>>();
   /** The read of the store that further ids can still join. */
   #nextRead: { ids: string[]; stored: Promise<Set<string>> } | undefined;
-  /** Whether an older tracker was registered at the last read. */
-  #wasMixed = false;
 
   constructor(deps: PaddedPartDeps) {
     this.#deps = deps;
@@ -56,13 +47,8 @@ export class PaddedParts {
     const id = partIdOf(runId, name);
     if (!paddedForm.test(name)) return id;
     const olderId = olderPartIdOf(runId, name);
-    if (this.#isMixed) return (await this.#isStored(id)) ? id : olderId;
     const other = (await this.#isStored(olderId)) && (await this.#deps.store.status.findInstance({ id: olderId }));
     return other && other.taskId === name ? olderId : id;
-  }
-
-  get #isMixed(): boolean {
-    return this.#deps.view.older.some(({ version }) => isOlder(version, anyNameSince));
   }
 
   /** The parts of one request share a read. */
@@ -74,10 +60,8 @@ export class PaddedParts {
   }
 
   async #read(ids: string[]): Promise<Set<string>> {
-    // When the choice changes, a part that is sent again must find its first copy, which may wait for its commit.
-    const isMixed = this.#isMixed;
-    await (isMixed === this.#wasMixed ? undefined : this.#deps.pipeline.barrier());
-    this.#wasMixed = isMixed;
+    // The other parts of the request join first.
+    await Promise.resolve();
     this.#nextRead = undefined;
     return new Set((await this.#deps.store.status.findStates(ids)).map(({ id }) => id));
   }

@@ -6,7 +6,6 @@ import { readJob } from '../../../shared/job/read-job.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { batchOf } from '../../../shared/workflow/batches.js';
 import type { RunParts } from '../complete/run-parts.js';
-import type { ClusterView } from '../lead/cluster-view.js';
 import type { Ownership } from '../lead/ownership.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
@@ -28,7 +27,6 @@ export interface PartAdmissionDeps {
   pipeline: CommitPipeline;
   ownership: Ownership;
   store: KnownResultStore;
-  view: Pick<ClusterView, 'older'>;
   clock: Clock;
   runParts: Pick<RunParts, 'added' | 'notStored' | 'hasRoom' | 'refusal'>;
 }

@@ -7,9 +7,7 @@ import { readJob } from '../../../shared/job/read-job.js';
 import { refuseUnknown, unknownField } from '../../../shared/job/unknown-field.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { withValidTrace } from '../../../shared/trace/job-bytes.js';
-import type { ClusterView } from '../lead/cluster-view.js';
 import type { Ownership } from '../lead/ownership.js';
-import { requireUpdated } from '../lead/require-updated.js';
 import type { IdCheck } from './check-id.js';
 
 /** A job as a client has sent it. */
@@ -45,7 +43,6 @@ function kindOf(job: Job__Output): Submission['kind'] {
 
 export interface SubmissionCheckDeps {
   ownership: Ownership;
-  view: Pick<ClusterView, 'older'>;
   checkId: IdCheck;
   newId: (now: number) => string;
   clock: Clock;
@@ -54,38 +51,19 @@ export interface SubmissionCheckDeps {
 /** Checks submissions against the present state of the cluster. */
 export class SubmissionChecks {
   readonly #deps: SubmissionCheckDeps;
-  /** Refusals of the current batch that last until the trackers are upgraded, by group and limit key. */
-  readonly #refusalByKey = new Map<string, unknown>();
 
   constructor(deps: SubmissionCheckDeps) {
     this.#deps = deps;
   }
 
-  /** Throws if the id is too old, if another tracker owns the group, or if an older tracker could not run the job. */
+  /** Throws if the id is too old, or if another tracker owns the group. */
   check({ kind, job, bytes, fromFailStore }: Submission, firstSentAt?: number): CheckedSubmission {
-    const { ownership, view, checkId, newId, clock } = this.#deps;
+    const { ownership, checkId, newId, clock } = this.#deps;
     const now = clock.now();
     if (job.instance_id !== '') checkId(job.instance_id, now, fromFailStore, firstSentAt);
     const partition = ownership.require(job.node_group, job.parent?.fencing_token);
-    if (view.older.length > 0) this.#requireUpdatedTrackers(job);
     if (kind !== 'part') refuseSchedulerFields(job);
     const id = job.instance_id === '' && kind !== 'part' ? newId(now) : job.instance_id;
     return { kind, job, bytes, fromFailStore, id, partition, now };
-  }
-
-  forgetRefusedKeys(): void {
-    if (this.#refusalByKey.size > 0) this.#refusalByKey.clear();
-  }
-
-  /** A client sends a job again after this refusal. To keep their order, the later jobs of its key are refused too. */
-  #requireUpdatedTrackers(job: Job__Output): void {
-    const key = `${job.node_group}\n${job.limit_key}`;
-    if (this.#refusalByKey.has(key)) throw this.#refusalByKey.get(key);
-    try {
-      requireUpdated(job, this.#deps.view.older);
-    } catch (error) {
-      if (job.limit_key !== '' && !isSchedule(job)) this.#refusalByKey.set(key, error);
-      throw error;
-    }
   }
 }

@@ -13,7 +13,6 @@ import type { StartCheck } from '../../../shared/access/job-rights.js';
 import {
   checkDeclaredJobs,
   checkedHandlers,
-  keepEditsSince,
   maxDefinitions,
   ownerCheck,
   revisionCheck,
@@ -22,10 +21,7 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { ReceivedOf, ReplyOf } from '../../../shared/grpc/methods.js';
 import { refuse } from '../../../shared/job/field-checks.js';
-import { isOlder } from '../../../shared/older-releases.js';
-import { requireVersion } from '../lead/require-updated.js';
 import { groupCheck, taskIdCheck } from '../../../shared/job/job-names.js';
-import type { ClusterView } from '../lead/cluster-view.js';
 import type { Ownership } from '../lead/ownership.js';
 import type { OwnedGroups, OwnedPartition } from '../queue/owned-groups.js';
 import { allApplied, type Applied, appliedEntries, type RecordedChange, type Step } from './applied.js';
@@ -41,7 +37,6 @@ import { recordUnowned } from './unowned-schedules.js';
 export interface DefinitionDeps extends DeclaredScheduleDeps {
   ownership: Pick<Ownership, 'require' | 'requireAccepting' | 'notOwner'>;
   groups: Pick<OwnedGroups, 'partitions'>;
-  view: Pick<ClusterView, 'older'>;
 }
 
 type Request = ReceivedOf<'ScheduleService/ApplyDefinitions'>;
@@ -69,7 +64,7 @@ export class Definitions {
     return {
       groups: groups.toSorted((a, b) => (a.node_group < b.node_group ? -1 : 1)),
       knows_undoes: true,
-      knows_keep_edits: !this.#deps.view.older.some(({ version }) => isOlder(version, keepEditsSince)),
+      knows_keep_edits: true,
     };
   }
 
@@ -79,7 +74,6 @@ export class Definitions {
     groupCheck(nodeGroup, 'node_group');
     ownerCheck(given.owner, 'owner');
     revisionCheck(0)(given.revision, 'revision');
-    if (given.keep_edits) requireVersion('keep_edits', keepEditsSince, this.#deps.view.older);
     const request = {
       ...given,
       jobs: checkedSchedules(nodeGroup, given.jobs),

@@ -13,8 +13,6 @@ import { hasTimeLeft } from '../../../shared/schedule/schedule-plan.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { checkCalendar } from '../admit/check-calendar.js';
 import { refuseCircle } from '../admit/follower-circle.js';
-import type { ClusterView } from '../lead/cluster-view.js';
-import { requireUpdated } from '../lead/require-updated.js';
 import type { Calendars } from '../schedule/calendars.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
 import type { WithStatus } from '../store/status-store.js';
@@ -36,7 +34,6 @@ import {
 export interface DeclaredScheduleDeps extends ScheduleWriteDeps {
   catalog: Catalog;
   calendars: Calendars;
-  view: Pick<ClusterView, 'older'>;
   newId: (now: number) => string;
   clock: Clock;
 }
@@ -185,10 +182,9 @@ export class DeclaredSchedules {
     return { change, run };
   }
 
-  /** Returns the warnings about a job that will be written. Throws OLDER_TRACKER, or NOT_FOUND for its calendar. */
+  /** Returns the warnings about a job that will be written. Throws NOT_FOUND for its calendar. */
   async #check(job: Job__Output): Promise<string[]> {
-    const { view, calendars, clock } = this.#deps;
-    requireUpdated(job, view.older);
+    const { calendars, clock } = this.#deps;
     const warning = await checkCalendar(calendars, job, clock.now()).catch((error: unknown) => {
       // The same file may create the calendar.
       if (this.#request.dry_run && toLtsError(error).reason === 'NOT_FOUND') return toLtsError(error).message;

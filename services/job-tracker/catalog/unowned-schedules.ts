@@ -10,7 +10,6 @@ import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { ReceivedOf } from '../../../shared/grpc/methods.js';
 import { changeableFields } from '../../../shared/job/job-fields.js';
 import { planFromText } from '../../../shared/schedule/schedule-plan.js';
-import { requireUpdated } from '../lead/require-updated.js';
 import { changedJob } from '../manage/schedules/changed-job.js';
 import { changedPlan } from '../manage/schedules/changed-plan.js';
 import type { DocumentKind } from './catalog.js';
@@ -42,7 +41,7 @@ export async function recordUnowned(
 }
 
 async function forecast(
-  { store, view, clock }: DeclaredScheduleDeps,
+  { store, clock }: DeclaredScheduleDeps,
   job: Job__Output,
   declared: ReadonlyMap<string, Job__Output>,
   hashes: ReadonlyMap<string, string>,
@@ -57,7 +56,6 @@ async function forecast(
     outcome: `DEFINITION_OUTCOME_${outcome}`,
   };
   try {
-    requireUpdated(job, view.older);
     await refuseCircleAmong(store, declared, job);
     if (row?.job === undefined) await refuseSingleJob(store, job);
     else {

@@ -12,8 +12,6 @@ export class ClusterView {
   tzdata: ReadonlyMap<string, string> = new Map();
   /** The releases of all registered trackers. */
   versions: readonly { nodeId: string; version: string }[] = [];
-  /** Registered trackers of an earlier release. They may take over any group. */
-  older: readonly { nodeId: string; version: string }[] = [];
 
   /** Takes an assignment with the version of its document. */
   update(assignment: Assignment, version: number): void {

@@ -94,17 +94,6 @@ describe('Lead', () => {
     expect(a.assigned).toEqual([0, 1, 2, 3]);
   });
 
-  it('knows the trackers of older releases that may take over', async () => {
-    const registry = new LocalRegistry(hub, silentLogger);
-    const { kind, nodeGroup, address, startedAt } = a.member;
-    registry.register({ kind, nodeGroup, address, startedAt, nodeId: 'old', incarnation: 'i', version: '0.24.0' });
-    await clock.advance(100);
-    for (const { view } of [a, b]) expect(view.older).toMatchObject([{ nodeId: 'old', version: '0.24.0' }]);
-    await registry.close();
-    await clock.advance(100);
-    expect(a.view.older).toEqual([]);
-  });
-
   it('warns once about two live trackers with the same node id', async () => {
     hub = new LocalRegistryHub();
     const first = new Standing('same', hub, clock, 'i-1', 'one:1');

@@ -17,7 +17,6 @@ import { assignable, decodeAssignment, encodeAssignment } from './assignment-cod
 import { version as ownVersion } from '../../../shared/version.js';
 import type { ClusterView } from './cluster-view.js';
 import type { DrainedNodes } from './drained-nodes.js';
-import { isOlder } from '../../../shared/older-releases.js';
 
 /** Callbacks for the owner of the partitions. */
 export interface LeadEvents {
@@ -117,7 +116,6 @@ export class Lead {
       this.#warnOfNamesakes();
       this.#compareTzdata();
       this.#view.versions = members;
-      this.#view.older = members.filter(({ version }) => isOlder(version, ownVersion));
       this.#decide();
     });
     this.#document.watch((value) => this.#follow(value));

@@ -10,19 +10,15 @@ import { refuse, whole } from '../../../shared/job/field-checks.js';
 import { groupCheck } from '../../../shared/job/job-names.js';
 import { checkStateValue, maxSignals, signalNameCheck } from '../../../shared/job/run-state.js';
 import { awaitedSignal } from '../../../shared/job/wait.js';
-import type { ClusterView } from '../lead/cluster-view.js';
-import { requireName } from '../lead/require-updated.js';
 import { journalPrefix, mayRetryStep } from '../../../shared/workflow/journal.js';
 import { hasLostPart, lostPartsText, requireConfirmed } from '../dispatch/require-confirmed.js';
 import { type FindDeps, findBegun } from '../status/find-instance.js';
 import type { InstanceRow } from '../store/status-store.js';
 import { requireStartAround } from './require-start-around.js';
 import { commit, type PassDeps, passOn, storeSignal } from './pass-signals.js';
-import { olderSignalForm } from '../../../shared/job/names/older-names.js';
 
 export type RunStateDeps = FindDeps &
   PassDeps & {
-    view: Pick<ClusterView, 'older'>;
     /** The check of the jobs that the caller may start. */
     checkStart?: StartCheck | undefined;
   };
@@ -73,7 +69,6 @@ export async function findReceiver(deps: RunStateDeps, request: SignalJobRequest
   signalNameCheck(false)(name, 'name');
   checkStateValue(value, 'value');
   deps.ownership.require(group);
-  requireName(name, olderSignalForm, deps.view.older);
   const row = await findBegun(deps, request);
   const { id } = row;
   if (row.nodeGroup !== group)

@@ -1,4 +1,3 @@
-import { isOlder } from '../../../shared/older-releases.js';
 import type { DocumentValue, Member, Registry } from '../../../shared/registry/registry.js';
 import type { CatalogRow } from '../store/catalog-store.js';
 import type { TrackerBoard } from './tracker-board.js';
@@ -6,9 +5,6 @@ import { adoptionDocument } from '../lead/store-identity.js';
 
 /** The place of the answers in the catalog. */
 export const answersEntry = { kind: 'store-proof', name: 'answers' } as const;
-
-/** The first release whose trackers answer challenges. */
-const answersSince = '0.25.0';
 
 /** Returns the text that a witness stores for a challenge. */
 export function answerTo(challenge: string, witness: string): string {
@@ -49,7 +45,7 @@ export class Witnesses {
   /** The witnesses besides this tracker. */
   get others(): Member[] {
     return this.#board.peers.filter(
-      ({ incarnation, version }) => !isOlder(version, answersSince) && !this.isOverruled(incarnation),
+      ({ incarnation }) => !this.isOverruled(incarnation),
     );
   }
 

@@ -3,8 +3,6 @@ import { LtsError } from '../../errors/lts-error.js';
 import { runNamedIn, taskOfStep } from '../../workflow/step-elsewhere.js';
 import { type FieldCheck, matching, refusalText } from '../field-checks.js';
 
-/** First release whose nodes take any text as a name. */
-export const anyNameSince = '0.25.0';
 
 const maxNameBytes = 1_000;
 /** A lone surrogate has no UTF-8, so two names that differ only in one would become equal. */

@@ -1,7 +1,6 @@
-/* The names that releases up to 0.24.0 accept. Any other name needs nodes of `anyNameSince`. */
+/* The names that releases up to 0.24.0 accept. */
 
 export const olderTaskIdForm: RegExp = /^[A-Za-z0-9._:/@+=,-](?:[A-Za-z0-9._:/@+=, -]{0,126}[A-Za-z0-9._:/@+=,-])?$/;
-export const olderBatchForm: RegExp = /^[A-Za-z0-9._:/@+=, -]{1,100}$/;
 export const olderSignalForm: RegExp = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
 export const olderStepForm: RegExp = /^[A-Za-z0-9._-]{1,64}$/;
 

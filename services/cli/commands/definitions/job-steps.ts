@@ -9,7 +9,6 @@ import { givenFields } from '../../../../shared/job/given-fields.js';
 import { hiddenValue } from '../../../../shared/job/hidden-value.js';
 import { voidSettings } from '../../../../shared/job/warnings/void-settings.js';
 import { liveSchedule, scheduleChanges } from '../schedule/schedule-changes.js';
-import { requireTrackersFor } from '../../require-trackers.js';
 import type { Target } from '../../target.js';
 import { allSchedules } from '../schedule/all-schedules.js';
 import { type Definitions, groupsIn } from './read-definitions.js';
@@ -117,7 +116,6 @@ export async function pruneSteps(definitions: Definitions, target: Target): Prom
 }
 
 async function create(job: Job, target: Target, warn: (text: string) => void): Promise<void> {
-  await requireTrackersFor(job, target);
   const [result] = (await target.submit([job])) as [SubmitResult];
   const { outcome, existing_instance_id: existing, message } = requireAccepted(result);
   if (outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED')

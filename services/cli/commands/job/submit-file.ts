@@ -11,7 +11,6 @@ import type { SubmitOptions } from '../../job-input/job-from-options.js';
 import { rereadable } from '../../job-input/lines.js';
 import type { Output } from '../../output/output.js';
 import { exitOfResults, listSubmitted, printSubmitted, type Submitted } from './submit-results.js';
-import { requireTrackersFor } from '../../require-trackers.js';
 import type { Target } from '../../target.js';
 import { UsageError } from '../../usage-error.js';
 import { refuseSchedule, waitForResults } from '../../runs/wait-for-results.js';
@@ -121,7 +120,6 @@ async function* send(path: string, sending: SendState, target: Target, output: O
         return;
       }
       if (showsProgress) process.stderr.write(`\r${sent} of ${count} jobs sent`);
-      for (const job of jobs) await requireTrackersFor(job, target);
       let results: SubmitResult__Output[];
       try {
         results = await target.submit(jobs.map((job) => joinTrace(job, trace)));

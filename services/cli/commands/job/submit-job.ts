@@ -10,7 +10,6 @@ import type { ClientHandler } from '../../command.js';
 import { jobFromOptions, type SubmitOptions } from '../../job-input/job-from-options.js';
 import type { Output } from '../../output/output.js';
 import { exitOfResults, printSubmitted } from './submit-results.js';
-import { requireTrackersFor } from '../../require-trackers.js';
 import type { Target } from '../../target.js';
 import { refuseSchedule, waitForResults } from '../../runs/wait-for-results.js';
 import { submitFile } from './submit-file.js';
@@ -41,7 +40,6 @@ async function printHint(job: Job, result: SubmitResult__Output, target: Target,
 }
 
 async function submitOne(job: Job, target: Target): Promise<SubmitResult__Output> {
-  await requireTrackersFor(job, target);
   const { result } = await target.call('JobService/SubmitJob', { job });
   if (result === null) throw new LtsError('INTERNAL', 'the answer holds no result');
   return result;

@@ -14,7 +14,6 @@ import { givenSharding } from '../../job-input/sharding-from-options.js';
 import { droppedValues, mergesValues, withMergedValues } from './named-values.js';
 import { scheduleIn, scheduleName } from './schedule-call.js';
 import { liveSchedule } from './schedule-changes.js';
-import { requireTrackersFor } from '../../require-trackers.js';
 import type { Target } from '../../target.js';
 import { UsageError } from '../../usage-error.js';
 
@@ -45,7 +44,6 @@ export const updateSchedule: ClientHandler<UpdateOptions> = async ({ options, ta
     ...cleared.toSorted().toReversed(),
   ];
   if (fields.length === 0) throw new UsageError('say what changes, such as --cron "30 7 * * *"');
-  await requireTrackersFor(change, target, 'update');
   // The version keeps a call that is redirected to another owner from undoing later changes.
   const version = options.ifVersion ?? (merges && stored ? stored.version : 0);
   const request = { ...name, instance_id: newId(), job, fields, version };

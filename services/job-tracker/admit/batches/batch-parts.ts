@@ -12,7 +12,6 @@ import type { InstanceRow } from '../../store/status-store.js';
 import { namesOf } from '../../store/task-key.js';
 import type { Admit } from '../../store/transitions.js';
 import { batchIndexOf } from './batch-index.js';
-import { anyNameSince } from '../../../../shared/job/names/name-rule.js';
 
 /** Gives a part of a part the origin of its adder. Throws INVALID_ARGUMENT if it would be in a batch without a name. */
 export function inheritOrigin(parent: Parent__Output, adder: Execution | undefined): void {
@@ -36,7 +35,7 @@ function requireOwnId(stored: InstanceRow | undefined, name: string, runId: stri
   if (stored.taskId === name) return;
   throw new LtsError(
     'INVALID_ARGUMENT',
-    `JobTrackers before ${anyNameSince} cannot tell it from part ${stored.taskId}; when all are updated, retry the run with --only-failed`,
+    `an earlier release has stored part ${stored.taskId} under its id; retry the run with --only-failed`,
   );
 }
 

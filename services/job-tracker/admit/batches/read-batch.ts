@@ -12,9 +12,7 @@ import { nameCheck } from '../../../../shared/job/names/name-rule.js';
 import { earlierRunGone } from '../../../../shared/job/repeats.js';
 import { liveStates } from '../../../../shared/job/run-states.js';
 import { isTruncated } from '../../../../shared/text/truncated.js';
-import { isOlder } from '../../../../shared/older-releases.js';
-import { jobPartsSince, maxParallelParts, originOfBatch } from '../../../../shared/workflow/batches.js';
-import type { ClusterView } from '../../lead/cluster-view.js';
+import { maxParallelParts, originOfBatch } from '../../../../shared/workflow/batches.js';
 import type { Ownership } from '../../lead/ownership.js';
 import type { Execution, OwnedGroups } from '../../queue/owned-groups.js';
 import type { ObstacleStore } from '../../rerun/history/done-work.js';
@@ -28,7 +26,6 @@ export interface BatchDeps {
   groups: Pick<OwnedGroups, 'executions'>;
   ownership: Pick<Ownership, 'require'>;
   admission: Pick<Admission, 'submit'>;
-  view: Pick<ClusterView, 'older'>;
 }
 
 /** Parts in one commit or read. Other jobs of the group wait meanwhile. */
@@ -54,7 +51,7 @@ async function answer(deps: BatchDeps, request: ReadBatchRequest__Output): Promi
   )(request.max_parallel, 'max_parallel') as number;
   const run = currentAttempt(deps, request);
   const index = await batchIndexOf(deps.store, run);
-  if (name === '') return { has_job_parts: !deps.view.older.some(({ version }) => isOlder(version, jobPartsSince)) };
+  if (name === '') return { has_job_parts: true };
   const [batch, { earlierIds }] = [index.batch(name), index];
   const [runs, from = 0, size = 0] = token === '' ? [earlierIds.length] : token.split('.').map(Number);
   // A new owner lacks the parts that have joined, and has another order if an earlier run is deleted.

@@ -13,7 +13,6 @@ import { refuseCircle } from '../../admit/follower-circle.js';
 import { forgottenId, type IdCheck } from '../../admit/check-id.js';
 import type { DiskGuard } from '../../queue/disk-guard.js';
 import type { FollowCommits } from '../../queue/follow-commits.js';
-import type { ClusterView } from '../../lead/cluster-view.js';
 import type { Ownership } from '../../lead/ownership.js';
 import type { Backlog } from '../../queue/backlog.js';
 import type { CommitPipeline, Settle } from '../../queue/commit-pipeline.js';
@@ -84,7 +83,6 @@ export interface ScheduleControlDeps {
   disk: DiskGuard;
   checkId: IdCheck;
   newId: (now: number) => string;
-  view: Pick<ClusterView, 'older'>;
   clock: Clock;
 }
 
@@ -226,14 +224,13 @@ export class ScheduleControl {
   /** Returns what a trigger would do. */
   async previewTrigger(name: ScheduleName, choice: TriggerChoice): Promise<PreviewTriggerResponse> {
     this.#require(name);
-    const { store, scheduler, view, clock } = this.#deps;
+    const { store, scheduler, clock } = this.#deps;
     const row = await this.#read(name);
     const facts = await scheduler.periods.find(row);
     refuseFuture(choice.scheduledTime, clock.now());
     checkSample(row, facts, choice, clock.now());
     const period = facts && (await planTrigger(store, row, facts, choice, clock.now()));
-    // An older tracker may take the group over before the trigger.
-    const sample = choice.wantsSample && view.older.length === 0;
+    const sample = choice.wantsSample;
     return { ...period?.preview, plan: planOf(name.taskId, period), refusal: period?.refusal?.message ?? '', sample };
   }
 

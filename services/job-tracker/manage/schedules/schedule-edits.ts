@@ -11,9 +11,7 @@ import { planToText } from '../../../../shared/schedule/schedule-plan.js';
 import type { Clock } from '../../../../shared/time/clock.js';
 import { forgottenId, type IdCheck } from '../../admit/check-id.js';
 import { rowOf } from '../../admit/enrollment.js';
-import { requireUpdated } from '../../lead/require-updated.js';
 import { toAdmit } from '../../admit/to-admit.js';
-import type { ClusterView } from '../../lead/cluster-view.js';
 import type { FollowCommits } from '../../queue/follow-commits.js';
 import type { Ownership } from '../../lead/ownership.js';
 import type { CommitPipeline } from '../../queue/commit-pipeline.js';
@@ -51,7 +49,6 @@ export interface ScheduleEditDeps {
   store: Pick<QueueStore, 'readSchedule'> & WithStatus<'findSchedule' | 'findInstance'>;
   checkId: IdCheck;
   newId: (now: number) => string;
-  view: Pick<ClusterView, 'older'>;
   clock: Clock;
 }
 
@@ -187,7 +184,6 @@ export class ScheduleEdits {
     const bytes = encodeJob({ ...changed.job, instance_id: id });
     const job = readJob(bytes, true);
     checkStart?.(job);
-    requireUpdated(job, this.#deps.view.older);
     const { plan } = this.#deps.scheduler.plans.of(row);
     const next = changedPlan({ row, plan, job: old }, { ...changed, job }, now);
     const { dueAt: _dueAt, start: _start, ...submitted } = toAdmit(job, id, bytes, partition, now, false);

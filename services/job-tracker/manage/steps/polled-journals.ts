@@ -19,7 +19,6 @@ import {
   partitionOf,
   type PolledDeps,
 } from '../../complete/polled-attempts.js';
-import { requireVersion } from '../../lead/require-updated.js';
 import type { Execution } from '../../queue/owned-groups.js';
 import { chunksTag } from '../../store/placement-rule.js';
 import { checkItems } from './check-items.js';
@@ -107,8 +106,7 @@ export class PolledJournals {
   }
 
   #load(execution: Execution): ReturnType<typeof loadJournal> {
-    const { directory, view } = this.#deps;
-    requireVersion('a journal that the JobTracker keeps', '0.25.0', view.older);
+    const { directory } = this.#deps;
     const worker = directory.find(execution.worker);
     // After a takeover, the tags of a worker are unknown until it polls again.
     if (worker !== undefined && worker.types.size > 0 && !worker.tags.has(chunksTag))
