@@ -72,7 +72,7 @@ const parts = {
     run: testsOf('languages'),
   },
   rolling: {
-    checks: 'a cluster of the previous release is upgraded node by node, under a load that needs both cores',
+    checks: 'a cluster of the previous release is upgraded as the manual says, under a load that needs both cores',
     minutes: 4,
     run: testsOf('rolling'),
   },

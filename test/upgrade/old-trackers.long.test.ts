@@ -1,4 +1,4 @@
-/** A start, and the commands that migrate, beside the real JobTrackers of earlier releases. */
+/** A start, and the commands that migrate, beside the real JobTrackers of the previous release. */
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,8 +17,7 @@ import { kill } from './services.js';
 type Store = 'sqlite' | 'postgres';
 type RegistryKind = 'zookeeper' | 'postgres' | 'none';
 
-const old = new Release(buildRelease('2c11fb1c'));
-const previous = new Release(buildRelease('3089d245'));
+const old = new Release(buildRelease('3089d245'));
 const current = new Release();
 let zookeeper: ZooKeeperServer;
 
@@ -58,13 +57,13 @@ async function outputOfStart(site: StoreSite): Promise<string> {
 }
 
 it.each<[Store, RegistryKind, RegExp]>([
-  ['sqlite', 'zookeeper', /TRACKERS_RUNNING.*old-one \(0\.24\.0\).*stop all JobTrackers/],
+  ['sqlite', 'zookeeper', /TRACKERS_RUNNING.*old-one \(0\.25\.0\).*stop all JobTrackers/],
   ['sqlite', 'none', /STORE_LOCKED.*process \d+ holds/],
-  ['postgres', 'zookeeper', /TRACKERS_RUNNING.*old-one \(0\.24\.0\).*stop all JobTrackers/],
-  ['postgres', 'postgres', /TRACKERS_RUNNING.*old-one \(0\.24\.0\).*stop all JobTrackers/],
+  ['postgres', 'zookeeper', /TRACKERS_RUNNING.*old-one \(0\.25\.0\).*stop all JobTrackers/],
+  ['postgres', 'postgres', /TRACKERS_RUNNING.*old-one \(0\.25\.0\).*stop all JobTrackers/],
   ['postgres', 'none', /TRACKERS_RUNNING.*old-one.*stop all JobTrackers/],
 ])(
-  'on %s with the registry %s, nothing migrates until a tracker of 0.24.0 has ended',
+  'on %s with the registry %s, nothing migrates until a tracker of 0.25.0 has ended',
   async (store, registry, error) => {
     const site = await newSite(store, registry);
     const tracker = await startServing(old, site, 'old-one');
@@ -86,22 +85,7 @@ it.each<[Store, RegistryKind, RegExp]>([
   },
 );
 
-it.each<[Store, RegistryKind]>([
-  ['sqlite', 'zookeeper'],
-  ['postgres', 'postgres'],
-])(
-  'on %s with the registry %s, a tracker of 0.25.0 may run, unless one of 0.24.0 runs too',
-  async (store, registry) => {
-    const site = await newSite(store, registry);
-    const tracker = await startServing(old, site, 'old-one');
-    await startTracker(previous, site, 'previous').address();
-    expect(await outputOfStart(site)).toContain('old-one (0.24.0)');
-    await tracker.stop();
-    await startTracker(current, site, 'new').says('store.opened');
-  },
-);
-
-it('a replica of an application is refused beside a tracker of 0.24.0', async () => {
+it('a replica of an application is refused beside a tracker of 0.25.0', async () => {
   const site = await newSite('postgres', 'postgres');
   await startServing(old, site, 'old-one');
   const before = await schemaOf(site);

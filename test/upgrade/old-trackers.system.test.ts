@@ -1,14 +1,12 @@
 /** The stores are those of real releases. old-trackers.long.test.ts also runs their JobTrackers. */
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import pg from 'pg';
 import { expect, it } from 'vitest';
 import { migrations } from '../../services/job-tracker/store/postgres/migrate.js';
-import { previousRelease } from '../../services/job-tracker/store/previous-release.js';
+import { oldestTracker } from '../../services/job-tracker/store/oldest-tracker.js';
 import { latestVersion } from '../../services/job-tracker/store/sqlite/migrate.js';
 import { newId } from '../../shared/ids.js';
-import { packageRoot } from '../../shared/package-root.js';
 import { encodeMember } from '../../shared/registry/member-codec.js';
+import { version } from '../../shared/version.js';
 import { eventually } from '../kit/eventually.js';
 import { type Ended, lts } from '../kit/lts.js';
 import { releases, unpack } from './fixtures.js';
@@ -24,7 +22,7 @@ async function storeOf(release: string, store: 'sqlite' | 'postgres', ...options
 }
 
 /** Registers a JobTracker in the registry of PostgreSQL for an hour. */
-async function register(site: StoreSite, nodeId: string, version: string): Promise<void> {
+async function register(site: StoreSite, nodeId: string, release: string): Promise<void> {
   const incarnation = newId();
   const member = encodeMember({
     kind: 'job-tracker',
@@ -32,7 +30,7 @@ async function register(site: StoreSite, nodeId: string, version: string): Promi
     incarnation,
     nodeGroup: '',
     address: '127.0.0.1:1',
-    version,
+    version: release,
     startedAt: 0,
   });
   await query(site, `UPDATE lts.meta SET registry = 'postgres'`);
@@ -44,18 +42,18 @@ async function register(site: StoreSite, nodeId: string, version: string): Promi
   );
 }
 
-it('a JobTracker migrates nothing until the registration of one of 0.24.0 has expired', async () => {
+it('a JobTracker migrates nothing until the registration of one of 0.25.0 has expired', async () => {
   const site = await storeOf('3089d245', 'postgres', '--registry', 'postgres');
-  await register(site, 'too-old', '0.24.0');
-  await register(site, 'previous', previousRelease.version);
+  await register(site, 'too-old', '0.25.0');
+  await register(site, 'new-enough', oldestTracker.version);
   const before = await schemaOf(site);
 
   const refused = startTracker(current, site, 'new');
   await refused.says(/TRACKERS_RUNNING|store\.opened/);
   expect(refused.output).not.toContain('store.opened');
   await refused.exited();
-  expect(refused.output).toMatch(/too-old \(0\.24\.0\).*stop all JobTrackers/);
-  expect(refused.output).not.toContain('previous (');
+  expect(refused.output).toMatch(/too-old \(0\.25\.0\).*stop all JobTrackers/);
+  expect(refused.output).not.toContain('new-enough (');
   expect(await schemaOf(site)).toEqual(before);
 
   await query(
@@ -67,23 +65,19 @@ it('a JobTracker migrates nothing until the registration of one of 0.24.0 has ex
   expect(await schemaOf(site)).not.toEqual(before);
 });
 
-it('previousRelease has the version of the second entry of the changelog, and the schemas of the newest fixtures', async () => {
-  const changelog = readFileSync(join(packageRoot, 'CHANGELOG.md'), 'utf8');
+it('only this release writes the schemas of oldestTracker, since only a migration looks for old JobTrackers', async () => {
   const newest = releases.at(-1) ?? '';
   const [sqlite] = await schemaOf(await storeOf(newest, 'sqlite'));
   const [postgres] = await schemaOf(await storeOf(newest, 'postgres'));
-  expect(changelog.match(/(?<=^## )\d+\.\d+\.\d+/gm)?.[1]).toBe(previousRelease.version);
-  expect(sqlite).toEqual({ version: previousRelease.sqliteSchema });
-  expect(postgres).toEqual({ version: previousRelease.postgresSchema });
-});
-
-it('this release migrates the stores of the previous one, since only a migration looks for old JobTrackers', () => {
-  expect(latestVersion()).toBeGreaterThan(previousRelease.sqliteSchema);
-  expect(migrations.at(-1)?.version).toBeGreaterThan(previousRelease.postgresSchema);
+  expect(oldestTracker.version).toBe(version);
+  expect(sqlite).toEqual({ version: oldestTracker.sqliteSchema - 1 });
+  expect(postgres).toEqual({ version: oldestTracker.postgresSchema - 1 });
+  expect(latestVersion()).toBeGreaterThanOrEqual(oldestTracker.sqliteSchema);
+  expect(migrations.at(-1)?.version).toBeGreaterThanOrEqual(oldestTracker.postgresSchema);
 });
 
 it('a command without the address of ZooKeeper migrates nothing while an old JobTracker holds a partition', async () => {
-  const site = await storeOf('2c11fb1c', 'postgres');
+  const site = await storeOf('3089d245', 'postgres');
   await query(site, `UPDATE lts.meta SET registry = 'zookeeper'`);
   await query(site, `UPDATE lts.ownership SET node_id = 'too-old', incarnation = 'first' WHERE part = 0`);
   const url = site.options[site.options.indexOf('--postgres-url') + 1] ?? '';
@@ -95,7 +89,7 @@ it('a command without the address of ZooKeeper migrates nothing while an old Job
   const before = await schemaOf(site);
   const refused = await migrate().finally(() => clearInterval(reading));
   await tracker.end();
-  expect(refused.err).toMatch(/older than 0\.25\.0 are running: too-old/);
+  expect(refused.err).toMatch(/older than 0\.26\.0 are running: too-old/);
   expect(await schemaOf(site)).toEqual(before);
 
   await eventually(async () => (await migrate()).code === 0, { everyMs: 500 });

@@ -2,7 +2,6 @@ import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
 import type { NewJob } from '../../services/job-client/index.js';
-import { previousRelease } from '../../services/job-tracker/store/previous-release.js';
 import { packageRoot } from '../../shared/package-root.js';
 import { systemClock } from '../../shared/time/clock.js';
 import { Admin } from '../harness/cluster/admin.js';
@@ -206,7 +205,7 @@ afterEach(async () => {
   await cluster.stop();
 });
 
-it(`a cluster of ${previousRelease.version} under load is upgraded: no submit fails, and each time fires once`, async () => {
+it('a cluster of the previous release is upgraded under load: no submit fails, and each time fires once', async () => {
   await startUnderLoad();
   billing = await BillingLoad.start(cluster, former);
   await eventually(() => witnessed().some(({ payload }) => payload === 'before'));
@@ -217,13 +216,12 @@ it(`a cluster of ${previousRelease.version} under load is upgraded: no submit fa
   const backup = await former.lts('store', 'backup', ...cluster.store, '--file', inFolder('backup.dump'));
   expect(backup).toMatchObject({ code: 0 });
   expect(statSync(inFolder('backup.dump')).size).toBeGreaterThan(0);
-  // 3.
-  await upgrade(cluster.trackers, { check: true });
+  // 3 and 4.
   await restartTrackers();
-  // 4.
+  // 5.
   await upgrade(cluster.gateways, { check: true });
   await upgrade(cluster.consoles, { check: false });
-  // 5.
+  // 6.
   await upgrade(cluster.workers, { check: false });
   await billing.upgradeWorkers(present, goesOn);
   for (const [index, application] of applications.entries()) {
@@ -231,7 +229,7 @@ it(`a cluster of ${previousRelease.version} under load is upgraded: no submit fa
     await startApplication(present, index);
     await goesOn();
   }
-  // 6.
+  // 7.
   await expectUpgraded();
 
   await expectEachOnce(await endLoad());

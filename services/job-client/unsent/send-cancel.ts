@@ -36,8 +36,7 @@ async function unlessGone<T>(call: Promise<T>): Promise<T | undefined> {
   try {
     return await call;
   } catch (error) {
-    // A tracker of the previous release does not support schedules.
-    if (['INSTANCE_NOT_FOUND', 'NOT_FOUND', 'UNSUPPORTED'].includes(toLtsError(error).reason)) return undefined;
+    if (['INSTANCE_NOT_FOUND', 'NOT_FOUND'].includes(toLtsError(error).reason)) return undefined;
     throw error;
   }
 }

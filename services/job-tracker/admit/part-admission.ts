@@ -7,7 +7,6 @@ import type { Clock } from '../../../shared/time/clock.js';
 import { batchOf } from '../../../shared/workflow/batches.js';
 import type { RunParts } from '../complete/run-parts.js';
 import type { Ownership } from '../lead/ownership.js';
-import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
 import type { InstanceRow } from '../store/status-store.js';
 import type { Admit } from '../store/transitions.js';
@@ -24,7 +23,6 @@ import { type Adder, toPart, toPartOf } from './to-part.js';
 
 export interface PartAdmissionDeps {
   groups: OwnedGroups;
-  pipeline: CommitPipeline;
   ownership: Ownership;
   store: KnownResultStore;
   clock: Clock;

@@ -5,7 +5,7 @@ import type { Member, Registry } from '../../../shared/registry/registry.js';
 import { withDeadline } from '../../../shared/time/deadline.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { isOlder } from '../../../shared/older-releases.js';
-import { previousRelease, refuseOldTrackers } from '../store/previous-release.js';
+import { oldestTracker, refuseOldTrackers } from '../store/oldest-tracker.js';
 import type { AdoptedStore } from '../store/store-tools.js';
 import { adoptionDocument, storeDocument, storeNamedBy } from './store-identity.js';
 import { newId } from '../../../shared/ids.js';
@@ -66,8 +66,8 @@ export async function adoptAbove(
 }
 
 /**
- * Asks ZooKeeper before a migration. Rejects with TRACKERS_RUNNING if a tracker is registered that is older than the
- * previous release, and with REGISTRY_UNAVAILABLE without an answer.
+ * Asks ZooKeeper before a migration. Rejects with TRACKERS_RUNNING if a tracker is registered that is older than
+ * `oldestTracker`, and with REGISTRY_UNAVAILABLE without an answer.
  */
 export async function guardMigration(registry: Registry, clock: Clock): Promise<void> {
   // A start that has timed out stays rejected, although the registry connects later.
@@ -78,7 +78,7 @@ export async function guardMigration(registry: Registry, clock: Clock): Promise<
   const trackers = await withDeadline(answer, answerTimeoutMs, 'asking ZooKeeper', clock).catch((cause: unknown) => {
     throw new LtsError(
       'REGISTRY_UNAVAILABLE',
-      `the store is not migrated until ZooKeeper answers, because JobTrackers older than ${previousRelease.version} may be running: ${messageOf(cause)}`,
+      `the store is not migrated until ZooKeeper answers, because JobTrackers older than ${oldestTracker.version} may be running: ${messageOf(cause)}`,
       { cause },
     );
   });

@@ -6,9 +6,6 @@
  *
  * The functions of functions/shared/ belong to triggers, or keep up tables for the trackers of all releases. The newest
  * release replaces them in place, so they keep their arguments and results, and never call a function of a set.
- *
- * Any other function without a prefix, and the types lts.outcome and lts.enrolling, belong to 0.24.0. A migration of a
- * release after 0.25 can drop them.
  */
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';

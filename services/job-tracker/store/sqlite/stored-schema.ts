@@ -1,7 +1,7 @@
 /** Reads the version of a store's schema without migrating it. */
 import { dirname } from 'node:path';
 import { isHeld } from '../../../../shared/failstore/owner-lock.js';
-import { oldTrackersError, previousRelease } from '../previous-release.js';
+import { oldTrackersError, oldestTracker } from '../oldest-tracker.js';
 import { holderOf } from '../store-folder.js';
 import { openForReading } from './database.js';
 import { latestVersion, schemaVersion } from './migrate.js';
@@ -26,11 +26,11 @@ export function isOutdated(file: string, schema: number = latestVersion()): bool
 }
 
 /**
- * Throws TRACKERS_RUNNING if a tracker without a registry holds the store's folder and is older than the previous
- * release, which would have migrated the store.
+ * Throws TRACKERS_RUNNING if a tracker without a registry holds the store's folder and is older than
+ * `oldestTracker`, which would have migrated the store.
  */
 export function refuseOldHolder(file: string): void {
   const folder = dirname(file);
-  if (isOutdated(file, previousRelease.sqliteSchema) && isHeld(folder))
+  if (isOutdated(file, oldestTracker.sqliteSchema) && isHeld(folder))
     throw oldTrackersError([`process ${holderOf(folder)}`]);
 }

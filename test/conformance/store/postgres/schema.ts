@@ -62,11 +62,11 @@ export async function schemaOf(fixture: PostgresFixture): Promise<string> {
   return `${lines.map(({ text }) => text.replaceAll('lts.', '')).join('\n')}\n`;
 }
 
-/** Reads the texts of the functions that this release calls from the server. */
+/** Reads the texts of all functions from the server, except the sets of other releases. */
 export function functionsOf(fixture: PostgresFixture): Promise<{ name: string; text: string }[]> {
   return fixture.sql(
     `SELECT proname AS name, prosrc AS text FROM pg_proc
-     WHERE pronamespace = 'lts'::regnamespace AND (proname = ANY ($1) OR starts_with(proname, $2)) ORDER BY 1, 2`,
-    [sharedNames, ownPrefix],
+     WHERE pronamespace = 'lts'::regnamespace AND (proname !~ '^r[0-9]+_' OR starts_with(proname, $1)) ORDER BY 1, 2`,
+    [ownPrefix],
   );
 }

@@ -1,9 +1,9 @@
-import { oldTrackersError, previousRelease, refuseOldTrackers } from '../../previous-release.js';
+import { oldTrackersError, oldestTracker, refuseOldTrackers } from '../../oldest-tracker.js';
 import type { Connection } from '../connections/connection.js';
 import { holders, leasedTrackers, namedRegistry } from './stored-registry.js';
 
 /**
- * Throws TRACKERS_RUNNING if the database shows a running tracker that is older than the previous release. The holders
+ * Throws TRACKERS_RUNNING if the database shows a running tracker that is older than `oldestTracker`. The holders
  * of partitions count with ZooKeeper too, because a command may run without its address.
  *
  * @param schema the newest migration that the store has
@@ -11,8 +11,8 @@ import { holders, leasedTrackers, namedRegistry } from './stored-registry.js';
 export async function refuseOldTrackersIn(connection: Connection, schema: number): Promise<void> {
   refuseOldTrackers(await leasedTrackers(connection));
   const isRegistered = (await namedRegistry(connection)) === 'postgres';
-  // A tracker of the previous release would have migrated the store, so any holder of a lower schema is older.
-  if (isRegistered || schema >= previousRelease.postgresSchema) return;
+  // A tracker of that release would have migrated the store, so any holder of a lower schema is older.
+  if (isRegistered || schema >= oldestTracker.postgresSchema) return;
   const nodeIds = await holders(connection);
   if (nodeIds.length > 0 && (await hasActiveTracker(connection))) throw oldTrackersError(nodeIds);
 }

@@ -1,1 +1,1 @@
--- Only raises the version, because only a migration looks for JobTrackers that are too old; see previous-release.ts.
+-- Only raises the version, because only a migration looks for JobTrackers that are too old; see oldest-tracker.ts.
