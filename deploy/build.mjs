@@ -27,7 +27,6 @@ const sourceFiles = [
   'deploy/generate.mjs',
   'deploy/build.mjs',
   'deploy/commonjs.mjs',
-  'deploy/python-file.mjs',
 ];
 const generated = join(root, 'shared/grpc/generated');
 const pages = join(root, 'services/console/web');
@@ -48,7 +47,6 @@ function fingerprint() {
   for (const path of [
     ...sourceFiles.map((name) => join(root, name)),
     ...sourceFolders.flatMap((name) => filesIn(join(root, name))),
-    ...filesIn(join(root, 'clients/python/light_task_scheduler')).filter((file) => file.endsWith('.py')),
   ].toSorted((a, b) => (a < b ? -1 : 1))) {
     const { mtimeMs, size } = statSync(path);
     hash.update(`${relative(root, path)} ${mtimeMs} ${size}\n`);
@@ -135,7 +133,6 @@ export function build() {
   rmSync(stampFile, { force: true });
   for (const args of [
     [join(root, 'deploy/generate.mjs')],
-    [join(root, 'deploy/python-file.mjs')],
     [compiler, '-p', root],
     [compiler, '-p', pages],
     [join(root, 'node_modules/vite/bin/vite.js'), 'build', pages, '--logLevel', 'warn'],

@@ -288,12 +288,7 @@ function addConfig(
     const { showConfig } = await import('./commands/service/show-config.js');
     end(
       exitCodes[
-        showConfig(
-          name,
-          services,
-          { flags: {}, file: config, otherKeys, allowMissing: true },
-          new Output(output),
-        )
+        showConfig(name, services, { flags: {}, file: config, otherKeys, allowMissing: true }, new Output(output))
       ].code,
     );
   });

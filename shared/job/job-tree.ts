@@ -102,9 +102,7 @@ export const tagOf = ({ capability }: { capability?: string }): string => `lts.c
 
 /** The tags by which a worker of this release announces the fields that it knows. */
 export const capabilityTags: readonly string[] = [
-  ...new Set(
-    [...rowsWithCapability.map(([, row]) => row), ...laterMembers].map(tagOf),
-  ),
+  ...new Set([...rowsWithCapability.map(([, row]) => row), ...laterMembers].map(tagOf)),
 ];
 
 /** The tags among `capabilityTags` that the worker of a job must have. */

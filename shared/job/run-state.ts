@@ -4,7 +4,6 @@ import { InvalidName, nameCheck } from './names/name-rule.js';
 
 export { type Decision, decisionSignal, readDecision } from '../workflow/decision.js';
 
-
 /** Maximum size of a checkpoint, and of the values of a run's signals together. */
 export const maxStateBytes = 64 * 1024;
 

@@ -54,16 +54,6 @@ function evaluate(root: string, path: string, code: string): string {
   return node(root, '--input-type=module', '-e', `const loaded = await import(${url}); ${code}`).trim();
 }
 
-it('joins the same Python file whatever the line ends are', () => {
-  const [fromLf, fromCrlf] = ['\n', '\r\n'].map((lineEnd) => {
-    const root = checkOut(lineEnd, ['deploy/python-file.mjs', 'clients/python/light_task_scheduler']);
-    node(root, 'deploy/python-file.mjs');
-    return readFileSync(join(root, 'dist/python/light_task_scheduler.py'), 'utf8');
-  });
-  expect(fromLf?.split('\n').length).toBeGreaterThan(1_000);
-  expect(fromCrlf).toBe(fromLf);
-});
-
 it('generates the same types of the contract', () => {
   const paths = ['deploy/generate.mjs', 'package.json', 'package-lock.json', 'proto'];
   const root = checkOut('\r\n', paths, ['@bufbuild', '@grpc', 'grpc-health-check', 'protobufjs']);

@@ -15,9 +15,7 @@ import type { DiskGuard } from '../queue/disk-guard.js';
 import type { Enrollment } from './enrollment.js';
 
 /** Opens an admission before a pipeline of this depth and size, which group "flood" has filled. */
-function open(
-  pipeline: { depth: number; bytes: number }
-): {
+function open(pipeline: { depth: number; bytes: number }): {
   submit: (nodeGroup: string) => Promise<string | undefined>;
   groups: OwnedGroups;
   admission: Admission;

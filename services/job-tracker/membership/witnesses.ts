@@ -44,9 +44,7 @@ export class Witnesses {
 
   /** The witnesses besides this tracker. */
   get others(): Member[] {
-    return this.#board.peers.filter(
-      ({ incarnation }) => !this.isOverruled(incarnation),
-    );
+    return this.#board.peers.filter(({ incarnation }) => !this.isOverruled(incarnation));
   }
 
   /** Whether a store was adopted after this incarnation had joined. */

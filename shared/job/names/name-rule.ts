@@ -3,7 +3,6 @@ import { LtsError } from '../../errors/lts-error.js';
 import { runNamedIn, taskOfStep } from '../../workflow/step-elsewhere.js';
 import { type FieldCheck, matching, refusalText } from '../field-checks.js';
 
-
 const maxNameBytes = 1_000;
 /** A lone surrogate has no UTF-8, so two names that differ only in one would become equal. */
 const forbiddenCharacter = /[\p{Cc}\p{Cs}]/u;

@@ -127,7 +127,9 @@ describe.each(composeFiles)('%s', (file) => {
     const workers = ltsServices(compose).filter(([name]) => name.startsWith('task-tracker'));
     expect(workers.length).toBe(2);
     for (const [, { environment, stop_grace_period }] of workers)
-      expect(secondsOf(stop_grace_period)).toBeGreaterThanOrEqual(secondsOf(environment['LTS_SHUTDOWN_GRACE'] ?? '') + 15);
+      expect(secondsOf(stop_grace_period)).toBeGreaterThanOrEqual(
+        secondsOf(environment['LTS_SHUTDOWN_GRACE'] ?? '') + 15,
+      );
   });
 });
 

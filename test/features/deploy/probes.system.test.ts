@@ -85,7 +85,16 @@ it.runIf(sized(false, true))('every service answers both probes, the workers beh
   const { address } = gateway.started;
   writeFileSync(join(folder, 'token'), 'a-token-of-the-executors');
   const bridge = ['--listen', anyPort, '--token-file', join(folder, 'token'), '--allow-targets', '127.0.0.1'];
-  const worker = await start('task-tracker', ...runners, '--trackers', address, '--max-blocked', '2s', '--shutdown-grace', '5m');
+  const worker = await start(
+    'task-tracker',
+    ...runners,
+    '--trackers',
+    address,
+    '--max-blocked',
+    '2s',
+    '--shutdown-grace',
+    '5m',
+  );
   const outbox = join(folder, 'shop.db');
   new Database(outbox).exec((await lts(['outbox', 'schema', 'sqlite'])).out).close();
   const all = [

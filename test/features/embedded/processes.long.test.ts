@@ -90,7 +90,12 @@ it('a worker with --no-disk writes nothing, and delivers its result and log afte
   });
   const listen = `127.0.0.1:${await lastingPort()}`;
   const startTracker = async (): Promise<ServiceProcess> => {
-    const tracker = new ServiceProcess(['job-tracker', '--listen', listen, '--lost-after', '10m'], {}, packageRoot, server);
+    const tracker = new ServiceProcess(
+      ['job-tracker', '--listen', listen, '--lost-after', '10m'],
+      {},
+      packageRoot,
+      server,
+    );
     onTestFinished(() => tracker.kill());
     await tracker.address();
     return tracker;

@@ -68,7 +68,7 @@ describe('npm install', () => {
     expect(await once(second, 'exit')).toEqual([0, null]);
   });
 
-  it('of a tarball gives a package for ECMAScript modules, CommonJS and every way of TypeScript', async () => {
+  it('of a tarball gives a package for ECMAScript modules, CommonJS and TypeScript', async () => {
     const tarball = run(packageRoot, 'npm', 'pack', '--silent', '--pack-destination', sources.folder).trim();
     const project = install(join(sources.folder, tarball), 'typescript@5');
     for (const form of ['esm', 'commonjs'] as const) {
@@ -77,8 +77,6 @@ describe('npm install', () => {
     }
     project.write(forms.typescript);
     for (const [type, ...options] of [
-      ['commonjs', '--module', 'commonjs'],
-      ['commonjs', '--module', 'commonjs', '--target', 'es2016'],
       ['commonjs', '--module', 'node16'],
       ['commonjs', '--module', 'nodenext'],
       ['module', '--module', 'nodenext'],

@@ -25,8 +25,8 @@ def fails(call):
     except Exception as error: return f'{type(error).__name__}: {error}'
 `;
 
-function start(group: string, args: string[], library = pythonFolder): Program {
-  const PYTHONPATH = [library, join(packageRoot, 'test/features/python/programs'), suite.folder].join(':');
+function start(group: string, args: string[]): Program {
+  const PYTHONPATH = [pythonFolder, join(packageRoot, 'test/features/python/programs'), suite.folder].join(':');
   const env = { PYTHONPATH, URL: suite.consoleUrl, GROUP: group };
   return new Program(systemPart('python'), ['-S', '-B', '-u', ...args], env);
 }
@@ -38,13 +38,11 @@ const lines = async (group: string, code: string): Promise<string[]> =>
 const having = (...texts: string[]): unknown[] => texts.map((text) => expect.stringContaining(text));
 
 describe('typed jobs in Python', () => {
-  it('run the examples of the guide, also with the single file', async () => {
+  it('run the examples of the guide', async () => {
     writeFileSync(join(suite.folder, 'jobs.py'), exampleOf('jobs.py', suite.consoleUrl));
     const worker = command('', 'jobs:app');
-    for (const library of [pythonFolder, join(packageRoot, 'dist/python')]) {
-      const code = exampleOf('test_recorded.py', '') + exampleOf('send.py', '');
-      expect(await start('', ['-c', code], library).result()).toBe('sent order 7 to 2 people\n');
-    }
+    const code = exampleOf('test_recorded.py', '') + exampleOf('send.py', '');
+    expect(await start('', ['-c', code]).result()).toBe('sent order 7 to 2 people\n');
     worker.child.kill('SIGTERM');
     expect(await worker.result()).not.toContain('WARNING');
   });

@@ -261,40 +261,18 @@ it('the library, the wheel of the server and the tests require the same Python',
   expect(read('deploy/release/server_wheel.py')).toContain(`"Requires-Python: >=${pythonVersion}"`);
 });
 
-it.each(['clients/python', 'dist/python'])(
-  'the library in %s tells an older Python which one it needs',
-  async (folder) => {
-    // Python parses a whole file before it runs the check, so newer syntax there would hide the message.
-    const code = `
+it('the library tells an older Python which one it needs', async () => {
+  // Python parses a whole file before it runs the check, so newer syntax there would hide the message.
+  const code = `
 import ast, importlib.util, pathlib, sys
 ast.parse(pathlib.Path(importlib.util.find_spec('light_task_scheduler').origin).read_text(), feature_version=(3, 9))
 sys.version_info, sys.version, sys.modules['annotationlib'] = (3, 9, 2), '3.9.2 (main)', None
 try: import light_task_scheduler
 except ImportError as error: print(error)`;
-    const program = new Program(systemPart('python'), ['-S', '-B', '-c', code], {
-      PYTHONPATH: join(packageRoot, folder),
-    });
-    expect(await program.result()).toBe(
-      `light_task_scheduler needs Python ${pythonVersion} or newer, but this is Python 3.9.2\n`,
-    );
-  },
-);
-
-it('the single file of the Python library defines each name once, and runs the examples', async () => {
-  const PYTHONPATH = join(packageRoot, 'dist/python');
-  const file = join(PYTHONPATH, 'light_task_scheduler.py');
-  const names =
-    readFileSync(file, 'utf8').match(
-      /(?<=^(?:def|class|(?:from \S+ )?import) )\w+(?=[(:\n])|^\w+(?=:? .*=)(?= =|:)/gm,
-    ) ?? [];
-  expect(names).toContain('Worker');
-  expect(names).toEqual([...new Set(names)]);
-  const start = (example: string): Program =>
-    new Program(
-      systemPart('python'),
-      ['-S', '-B', '-c', exampleOf(example, suite.consoleUrl).replace('"py"', '"single"')],
-      { PYTHONPATH },
-    );
-  start('worker.py');
-  expect(await start('submit.py').result()).toBe('{"resized":2}\n');
+  const program = new Program(systemPart('python'), ['-S', '-B', '-c', code], {
+    PYTHONPATH: join(packageRoot, 'clients/python'),
+  });
+  expect(await program.result()).toBe(
+    `light_task_scheduler needs Python ${pythonVersion} or newer, but this is Python 3.9.2\n`,
+  );
 });
