@@ -14,7 +14,6 @@ import { tzdataDiffers } from '../../../shared/schedule/tzdata.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { type Assignment, type AssignedTracker, assign, newestPerNode, sameAssignment } from './assign.js';
 import { assignable, decodeAssignment, encodeAssignment } from './assignment-codec.js';
-import { version as ownVersion } from '../../../shared/version.js';
 import type { ClusterView } from './cluster-view.js';
 import type { DrainedNodes } from './drained-nodes.js';
 
