@@ -16,8 +16,15 @@ beforeAll(async () => {
 }, installTimeoutMs);
 afterAll(() => app.remove());
 
-it('a NestJS application passes its tests in plain Jest, and leaves no handle open', async () => {
-  const report = await app.run(['node_modules/.bin/jest', '--json', '--detectOpenHandles', '--testTimeout=300000']);
+const jest = ['node_modules/.bin/jest', '--json', '--detectOpenHandles', '--testTimeout=300000'];
+
+it('the libraries work in plain Jest, and leave no handle open', async () => {
+  const report = await app.run([...jest, 'sandbox']);
+  expect(JSON.parse(report)).toMatchObject({ success: true, numPassedTestSuites: 1, openHandles: [] });
+});
+
+it('a NestJS application passes its tests in Jest with the flag that NestJS needs, and leaves no handle open', async () => {
+  const report = await app.run(jest, { NODE_OPTIONS: '--experimental-vm-modules' });
   expect(JSON.parse(report)).toMatchObject({ success: true, numPassedTestSuites: 2, openHandles: [] });
 });
 
