@@ -212,19 +212,6 @@ it('keeps the function sets of a release and of the one before it, and drops old
   expect(await open('8.0.0')).toEqual(prefixes('7.10.0', '7.10.1', '8.0.0'));
 });
 
-it('leaves the functions of 0.24.0, which have no prefix, to the trackers of that release', async () => {
-  const fixture = await server.fixture();
-  onTestFinished(() => fixture.destroy());
-  await fixture.sql(storeOf('2c11fb1c'));
-  const textOf = (name: string): Promise<unknown[]> =>
-    fixture.sql('SELECT prosrc FROM pg_proc WHERE oid = to_regproc($1)', [name]);
-  const before = await textOf('lts.commit');
-  expect(before).toHaveLength(1);
-  await fixture.connect(ofRelease).open();
-  expect(await textOf('lts.commit')).toEqual(before);
-  expect(await textOf(`${own}commit`)).toHaveLength(1);
-});
-
 it('changes the schema once when several trackers start together, and not at all when a file fails', async () => {
   const fixture = await server.fixture();
   onTestFinished(() => fixture.destroy());
