@@ -11,7 +11,7 @@ import { Server } from '../../../harness/libraries/conformance/server.js';
 import { bootVersion, buildTimeoutMs, filesIn, javaProgram, maven } from '../../../harness/libraries/jars.js';
 
 /** Spring Boot 4.0 leaves the versions of protobuf and gRPC to the library. Later releases set their own. */
-const boots = ['4.0.8', '4.1.4', bootVersion];
+const boots = ['4.0.8', '4.1.2', bootVersion];
 // With TLS, Netty would load a second native library.
 const server = new Server('tls');
 const access = join(server.folder, 'application');
