@@ -36,8 +36,9 @@ function npm(args) {
 }
 
 function install() {
-  log('Installing packages (npm ci) …');
-  if (npm(['ci', '--no-audit', '--no-fund'])) return;
+  log('Installing packages and building (npm ci) …');
+  // The last two override NODE_ENV, and an option that `npm pack` passes down in the environment.
+  if (npm(['ci', '--no-audit', '--no-fund', '--include=dev', '--no-dry-run'])) return;
   fail(
     'npm ci failed; the reason is above. Check the network and `npm config get registry`, and run the command again.',
   );

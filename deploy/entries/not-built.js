@@ -13,5 +13,5 @@ export let testScheduler, withHooks;
 const root = join(import.meta.dirname, '../..');
 const remedy = existsSync(join(root, 'deploy/build.mjs'))
   ? `Run \`npm ci\` in ${root}`
-  : 'It was packed or installed without its script `prepare`. Run `npm pack` in a clone, and install that file';
+  : 'It was packed or installed with scripts turned off. Run `npm pack` in a clone, and install that file';
 throw new Error(`light-task-scheduler is not built. ${remedy}.`);

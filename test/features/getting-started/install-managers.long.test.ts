@@ -20,7 +20,8 @@ async function newProject(manager: string): Promise<{ folder: string; sh: Shell 
   const [folder, tools] = [join(testFolder(), 'shop'), testFolder()];
   writeFileSync(join(tools, 'package.json'), '{}');
   await runTool('npm', ['install', manager], { cwd: tools, env: npmEnv });
-  const env = newUserEnv(tools, join(tools, 'node_modules/.bin'));
+  // The cache of Yarn 1 would return an earlier file of the same version.
+  const env = { ...newUserEnv(tools, join(tools, 'node_modules/.bin')), YARN_CACHE_FOLDER: join(tools, 'cache') };
   mkdirSync(folder);
   writeFileSync(join(folder, 'package.json'), '{ "name": "shop" }');
   writeFileSync(join(folder, 'hello.mjs'), firstProgram.text);
@@ -48,13 +49,14 @@ describe('the file that npm pack makes in a new clone', () => {
   ])('installs with %s, again from the lock file, and runs', async (manager, row, installFromLock, node, lts) => {
     const { folder, sh } = await newProject(manager);
     cpSync(tarball, join(folder, `light-task-scheduler-${version}.tgz`));
-    await sh(installCommands(row));
+    // npm warns of each install script that the project has neither allowed nor denied.
+    expect(await sh(`exec 2>&1; ${installCommands(row)}`)).not.toContain('npm warn');
     expect(await sh(`${node} hello.mjs`)).toBe(firstProgram.output);
 
     removeInstalled(folder);
     await sh(installFromLock);
     expect(await sh(`${node} hello.mjs`)).toBe(firstProgram.output);
-    // Certificates need peer dependencies, which Yarn does not install by itself.
+    // Yarn is strict about the dependencies of the packages that make certificates.
     await sh(`${lts} access init --dir access`);
     expect(existsSync(join(folder, 'access/tracker/tls.crt'))).toBe(true);
   });
