@@ -1,10 +1,11 @@
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, symlinkSync } from 'node:fs';
+import { existsSync, mkdtempSync, symlinkSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { npmEnv } from './outside-project.js';
 
-/** Node.js, git and a shell. The scripts of git need the last three. */
-const programs = ['node', 'npm', 'npx', 'sh', 'bash', 'git', 'basename', 'sed', 'uname'];
+/** The standard utilities of a shell that git and the scripts in the tests use. */
+const utilities =
+  'base64 basename cat cmp env fold getent head id ls mkfifo rm sed seq setsid sleep touch tr true uname wc';
+const programs = ['node', 'npm', 'npx', 'git', 'sh', 'bash', ...utilities.split(' ')];
 
 /** Variables that npm and the test runner have set for the present run. */
 const ofThisRun = /^(npm_(?!config_registry$)|VITEST|TESTS?_|INIT_CWD$|NODE_ENV$|CI$)/;
@@ -15,8 +16,10 @@ const ofThisRun = /^(npm_(?!config_registry$)|VITEST|TESTS?_|INIT_CWD$|NODE_ENV$
  */
 export function newUserEnv(parent: string, ...firstFolders: string[]): NodeJS.ProcessEnv {
   const bin = mkdtempSync(join(parent, 'bin-'));
+  const places = process.env['PATH']?.split(delimiter) ?? [];
   for (const name of programs) {
-    const program = execFileSync('sh', ['-c', `command -v ${name}`], { encoding: 'utf8' }).trim();
+    const program = places.map((place) => join(place, name)).find((path) => existsSync(path));
+    if (program === undefined) throw new Error(`${name} is not on the PATH`);
     symlinkSync(program, join(bin, name));
   }
   const kept = Object.entries(npmEnv).filter(([name]) => !ofThisRun.test(name));
