@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, symlinkSync } from 'node:fs';
+import { chmodSync, existsSync, mkdtempSync, symlinkSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { npmEnv } from './outside-project.js';
 
@@ -16,6 +16,8 @@ const ofThisRun = /^(npm_(?!config_registry$)|VITEST|TESTS?_|INIT_CWD$|NODE_ENV$
  */
 export function newUserEnv(parent: string, ...firstFolders: string[]): NodeJS.ProcessEnv {
   const bin = mkdtempSync(join(parent, 'bin-'));
+  // Some tests run scripts as another user.
+  for (const folder of [parent, bin]) chmodSync(folder, 0o755);
   const places = process.env['PATH']?.split(delimiter) ?? [];
   for (const name of programs) {
     const program = places.map((place) => join(place, name)).find((path) => existsSync(path));
