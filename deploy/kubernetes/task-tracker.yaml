@@ -65,10 +65,10 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: POD_NAMESPACE
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
-            - { name: LTS_SHUTDOWN_GRACE, value: "40s" }
             - { name: LTS_GROUP, value: "demo" }
             - { name: LTS_NODE_ID, value: "$(POD_NAME)" }
             - { name: LTS_RUNNERS, value: "/app/dist/services/standalone/sample-runners.js" }
+            - { name: LTS_SHUTDOWN_GRACE, value: "40s" }
             - { name: LTS_WORK_THREADS, value: "64" }
           ports:
             - { name: metrics, containerPort: 7490 }

@@ -38,7 +38,8 @@ gateway or worker) and env; optionally port (gRPC), httpPort, stopSeconds and ba
 {{- $_ := merge .env (dict "LTS_ZOOKEEPER" $all.zookeeper.servers "LTS_ZOOKEEPER_LOGIN" "/secrets/zookeeper-login") }}
 {{- end }}
 {{- range $name, $_ := .env }}
-{{- if hasKey $all.settings $name }}
+{{- /* checks.yaml has better advice for LTS_SHUTDOWN_GRACE. */}}
+{{- if and (hasKey $all.settings $name) (ne $name "LTS_SHUTDOWN_GRACE") }}
 {{- fail (printf "settings.%s would have no effect on %s; use the values or the settings of the service that you mean" $name $.name) }}
 {{- end }}
 {{- end }}
