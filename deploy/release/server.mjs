@@ -38,9 +38,7 @@ function nodeLicence() {
   const licence = places.map((place) => join(dirname(node), '..', place)).find((path) => existsSync(path));
   if (licence !== undefined) return readFileSync(licence, 'utf8');
   const address = `https://github.com/nodejs/node/blob/${process.version}/LICENSE`;
-  return `lib/node is Node.js ${process.version}. Its licence, with those of its parts, is at
-${address}
-`;
+  return `lib/node is Node.js ${process.version}. Its licence, with those of its parts, is at\n${address}\n`;
 }
 
 /**
@@ -53,9 +51,7 @@ function copyLibatomic(server) {
   if (library === undefined) return;
   cpSync(realpathSync(library), join(server, 'lib/system/libatomic.so.1'));
   const terms = 'the GNU General Public License, version 3, with the GCC Runtime Library Exception';
-  const notice = `lib/system/libatomic.so.1 is part of GCC, under ${terms}.
-Its source and licence are at https://gcc.gnu.org/
-`;
+  const notice = `lib/system/libatomic.so.1 is part of GCC, under ${terms}.\nIts source and licence are at https://gcc.gnu.org/\n`;
   writeFileSync(join(server, 'LICENSE-LIBATOMIC'), notice);
 }
 
