@@ -31,7 +31,7 @@ function byHttp(address: string): Call {
 }
 
 it.each([
-  ['gateway', () => ['--trackers', suite.trackerAddress], byGrpc],
+  ['job-client', () => ['--trackers', suite.trackerAddress], byGrpc],
   ['console', () => ['--target', suite.address], byHttp],
 ])('a %s that was frozen drops the calls that were given up, and answers the others', async (group, flags, connect) => {
   const folder = mkdtempSync(join(tmpdir(), 'lts-frozen-'));
