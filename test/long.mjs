@@ -88,7 +88,7 @@ const parts = {
   },
   deploy: {
     checks: 'the image, Compose, the chart and the workflows, with their real tools from the PATH',
-    minutes: 8,
+    minutes: 20,
     run: testsOf('deploy'),
   },
   applications: {

@@ -4,7 +4,7 @@ import { npmEnv } from './outside-project.js';
 
 /** The standard utilities of a shell that git and the scripts in the tests use. */
 const utilities =
-  'base64 basename cat cmp env fold getent head id ls mkfifo rm sed seq setsid sleep touch tr true uname wc';
+  'base64 basename cat cmp env fold getent head id ls mkfifo rm sed seq setpriv setsid sleep touch tr true uname wc';
 const programs = ['node', 'npm', 'npx', 'git', 'sh', 'bash', ...utilities.split(' ')];
 
 /** Variables that npm and the test runner have set for the present run. */
