@@ -1,10 +1,10 @@
-import { type sendUnaryData, Server, ServerCredentials, type ServerUnaryCall } from '@grpc/grpc-js';
+import { type sendUnaryData, ServerCredentials, type ServerUnaryCall } from '@grpc/grpc-js';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { loadSettings } from '../../shared/config/load-settings.js';
 import { toGrpcStatus } from '../../shared/errors/grpc-status.js';
 import { LtsError } from '../../shared/errors/lts-error.js';
 import { contract } from '../../shared/grpc/contract.js';
-import { listen } from '../../shared/grpc/listen.js';
+import { createServer, listen } from '../../shared/grpc/listen.js';
 import { silentLogger } from '../../shared/log/logger.js';
 import { systemClock } from '../../shared/time/clock.js';
 import { eventually } from '../../test/kit/eventually.js';
@@ -19,7 +19,7 @@ type Answer = (call: Call) => object;
 /** Calls that the gateway received, and its answers. Each test sets its own. */
 const asked: Call[] = [];
 const answers: Record<string, Answer> = {};
-const server = new Server();
+const server = createServer();
 let gateway: Gateway;
 let polls: Polls;
 let port = 0;

@@ -284,24 +284,6 @@ describe('the gateway', () => {
     ).toMatchObject({ code: status.UNAVAILABLE, reason: 'NO_TRACKER' });
   });
 
-  it('waits for the update of a tracker only if it knows all fields of the job itself', async () => {
-    const tracker = await startTracker();
-    const { schedule } = clientsOf((await startGateway(portOf(tracker.address))).address);
-    const update = (job: Job): Promise<unknown> => {
-      tracker.scheduleCalls.length = 0;
-      return call((options, answer) => schedule.updateSchedule({ ...minimalJob, job }, options, answer));
-    };
-    tracker.onSchedule = () => {
-      if (tracker.scheduleCalls.length === 1) throw new LtsError('OLDER_TRACKER', 'update it');
-      return {};
-    };
-    await update({ misfire_policy: { action: 'MISFIRE_ACTION_SKIP' } });
-    expect(tracker.scheduleCalls).toHaveLength(2);
-    const ofLaterRelease = { misfire_policy: { action: 99 } } as unknown as Job;
-    expect(await refusal(update(ofLaterRelease))).toMatchObject({ reason: 'OLDER_TRACKER', details: 'update it' });
-    expect(tracker.scheduleCalls).toHaveLength(1);
-  });
-
   it('passes calls for schedules on, a trigger with an id of its own', async () => {
     const tracker = await startTracker();
     const { schedule } = clientsOf((await startGateway(portOf(tracker.address))).address);

@@ -1,10 +1,9 @@
 import { LtsError } from '../errors/lts-error.js';
 import { quoted } from '../errors/quoted.js';
-import { methodNamed, requireReadable, typesOf, unknownJobField } from '../grpc/contract.js';
+import { methodNamed, requireReadable, typesOf } from '../grpc/contract.js';
 import type { Job__Output } from '../grpc/generated/lts/v1/Job.js';
 import { pathOf } from '../grpc/methods.js';
 import { namedBy } from '../job/job-tree.js';
-import { refuseUnknown } from '../job/unknown-field.js';
 import { type Caller, callerOf } from './caller.js';
 import type { GroupSet } from './group-set.js';
 import { hideInspected, showsInspected } from './hide-inspected.js';
@@ -57,7 +56,6 @@ export class GroupGuard {
     const message = (method?.requestDeserialize(request as Buffer) ?? request) as Message;
     requireReadable(message);
     const allowed = await call.allowed(message, this.#groupOf);
-    // The bytes of the caller keep the fields that this release does not know.
     const reply = await handle(allowed === message ? request : ((method?.requestSerialize(allowed) ?? allowed) as Req));
     if (call.showsAll) return reply;
     const shown = call.shown((method?.responseDeserialize(reply as Buffer) ?? reply) as Message);
@@ -130,7 +128,7 @@ class GuardedCall {
     if (named !== '' || (id === '' && scope.list === undefined)) this.#require(named);
     const ofRun = id === '' ? undefined : await this.#groupOfRun(id, groupOf);
     const jobs = scope.job === undefined ? [] : ([request[scope.job] ?? []].flat() as Job__Output[]);
-    for (const job of jobs) await this.#requireJob(job, named, request, groupOf);
+    for (const job of jobs) await this.#requireJob(job, named, groupOf);
     const [allowed, asked] = named === '' ? this.#narrowed(request, scope) : [request, [named]];
     this.#requestedGroups = ofRun === undefined ? asked : [ofRun];
     return scope.search === undefined ? allowed : this.#withSearchRules(allowed, scope.search);
@@ -186,9 +184,8 @@ class GuardedCall {
     throw refusal(this.#caller, this.#rpc, `for run ${quoted(id)}, which is of another group`, this.#groups);
   }
 
-  async #requireJob(job: Job__Output, group: string, request: Message, groupOf: GroupOf): Promise<void> {
+  async #requireJob(job: Job__Output, group: string, groupOf: GroupOf): Promise<void> {
     const starts = this.#caller.rights.groupsOf(startRoles);
-    if (!starts.isAll) refuseUnknown(unknownJobField(request), 'server');
     requireWriter(this.#caller, job, group);
     const { groups, runs } = namedBy(job);
     const role = this.#rpc.roles.includes('submit') ? 'submit' : 'operate';

@@ -177,6 +177,13 @@ const rows: RpcRows = {
     route: 'owner',
   },
   'ClusterService/WatchCluster': { roles: 'everyone', scope: 'none', effect: 'read', route: 'both' },
+  'ProtocolService/CheckProtocol': {
+    roles: 'everyone',
+    needsNoToken: true,
+    scope: 'none',
+    effect: 'read',
+    route: 'both',
+  },
 
   'AdminService/GetInstance': { ...readRow, roles: clientRoles, scope: ofRun, waitField: 'wait' },
   'AdminService/WatchEnds': { roles: clientRoles, scope: 'stream', effect: 'read', route: 'both' },

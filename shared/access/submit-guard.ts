@@ -78,7 +78,7 @@ function requireJob(caller: Caller, bytes: Buffer): { named: Reference[]; group:
       `${caller.name} may only submit parts of the jobs that it runs; a job or a step in group ${group.slice(0, 64)} needs the role submit:${group.slice(0, 64)}`,
     );
   // A field of a later release may name a group.
-  if (!submits.isAll) refuseUnknown(unknown, 'server');
+  if (!submits.isAll) refuseUnknown(unknown);
   const { groups, runs } = namedBy(job);
   requireNamedGroups(caller.name, groups, (each) => submits.has(each) || (own && each === group), 'submit');
   requireWriter(caller, job, group);

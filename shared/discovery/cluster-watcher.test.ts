@@ -1,4 +1,4 @@
-import type { Server, ServerWritableStream } from '@grpc/grpc-js';
+import { Server, type ServerWritableStream } from '@grpc/grpc-js';
 import { afterEach, describe, expect, it } from 'vitest';
 import { eventually } from '../../test/kit/eventually.js';
 import { lastingPort } from '../../test/kit/ports.js';
@@ -269,7 +269,7 @@ describe('ClusterWatcher', () => {
   it('logs that no tracker answers, with the reason of each address, and that one answers at last', async () => {
     const port = await lastingPort();
     const silent = await tracker();
-    const other = createServer();
+    const other = new Server();
     const gateway = `127.0.0.1:${await listen(other, '127.0.0.1', 0)}`;
     const { log, missing, found } = listening();
     watch({ trackers: [`127.0.0.1:${port}`, silent.address, gateway], log, mapTimeoutMs: soonMs });
@@ -278,7 +278,7 @@ describe('ClusterWatcher', () => {
     expect(missing[0]?.tried).toEqual([
       expect.stringMatching(`^127\\.0\\.0\\.1:${port}: .*ECONNREFUSED`),
       `${silent.address}: no answer within ${soonMs} ms`,
-      `${gateway}: it is not a JobTracker but a gateway or another service; name a JobTracker`,
+      expect.stringContaining(`${gateway}: the server at ${gateway} is older than this release`),
     ]);
     expect(found).toEqual([]);
     silent.map = mapOf(1, 'a:1');

@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type ClientReadableStream, type ServiceError, status } from '@grpc/grpc-js';
+import type { ClientReadableStream, ServiceError } from '@grpc/grpc-js';
 import { connectionText } from '../errors/connection-text.js';
-import { reasonKey } from '../errors/grpc-status.js';
 import { messageOf } from '../errors/lts-error.js';
 import { contract } from '../grpc/contract.js';
 import type { ClusterMap__Output } from '../grpc/generated/lts/v1/ClusterMap.js';
@@ -332,9 +331,5 @@ function relayMap(address: string): ClusterMap__Output {
 }
 
 function endReason(error: Error): string {
-  const { code, details, metadata } = error as Partial<ServiceError>;
-  // A gateway explains itself in its own error, with the addresses of the trackers.
-  if (code === status.UNIMPLEMENTED && (metadata?.get(reasonKey).length ?? 0) === 0)
-    return 'it is not a JobTracker but a gateway or another service; name a JobTracker';
-  return connectionText(details ?? messageOf(error));
+  return connectionText((error as Partial<ServiceError>).details ?? messageOf(error));
 }

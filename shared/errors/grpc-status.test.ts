@@ -15,15 +15,6 @@ describe('toGrpcStatus', () => {
     expect(fromGrpcError({ ...sent, message: '' })).toMatchObject({ reason: 'NOT_OWNER', owner: '127.0.0.1:1' });
   });
 
-  it('says that an older server does not know a call', () => {
-    const details = 'The server does not implement the method /lts.v1.JobService/RetryJobs';
-    const error = fromGrpcError({ code: status.UNIMPLEMENTED, details, message: '' });
-    expect([error.reason, error.message]).toEqual([
-      'UNSUPPORTED',
-      expect.stringMatching(/^the server does not know JobService\/RetryJobs: its version is older/),
-    ]);
-  });
-
   it('never sends the text of an unknown error', () => {
     const seen: unknown[] = [];
     const cause = new Error('password in here');

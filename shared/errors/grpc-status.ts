@@ -65,9 +65,6 @@ function fitted(text: string, maxBytes: number): string {
   return kept.length < text.length ? `${kept}…` : kept;
 }
 
-/** The message with which gRPC servers refuse an unknown method. */
-const missingMethod = /does not implement the method \/(?:lts\.v1\.)?(\S+)/;
-
 /** The LtsError behind a failed call; statuses without lts-reason get the nearest reason. */
 export function fromGrpcError(error: unknown): LtsError {
   if (error instanceof LtsError) return error;
@@ -80,12 +77,7 @@ export function fromGrpcError(error: unknown): LtsError {
   const reason = named !== undefined && named in reasons ? (named as Reason) : reasonOfCode(call.code, call.details);
   const owner = call.metadata?.get(ownerKey)[0]?.toString();
   const instanceId = call.metadata?.get(instanceIdKey)[0]?.toString();
-  const unknownCall = named === undefined ? missingMethod.exec(call.details ?? '')?.[1] : undefined;
-  const message =
-    unknownCall === undefined
-      ? (call.details ?? messageOf(error))
-      : `the server does not know ${unknownCall}: its version is older than that of the caller, or it is another service; update it, or check the address`;
-  return new LtsError(reason, message, {
+  return new LtsError(reason, call.details ?? messageOf(error), {
     cause: error,
     forceReasons: call.metadata?.get(forceKey)[0]?.toString().split(' ') as ForceReason[] | undefined,
     field: violatedField(call.metadata),

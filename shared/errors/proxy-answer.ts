@@ -29,5 +29,10 @@ export function proxyAnswer(error: Partial<ServiceError>, address: string, advic
 
 /** Like `proxyAnswer`, only for answers with an HTTP status, which come from a proxy. */
 export function httpAnswer(error: Partial<ServiceError>, address: string, advice: string): LtsError | undefined {
-  return httpStatus.test(error.details ?? '') ? proxyAnswer(error, address, advice) : undefined;
+  return isHttpAnswer(error) ? proxyAnswer(error, address, advice) : undefined;
+}
+
+/** Whether a call has ended with an HTTP status in place of one of gRPC. */
+export function isHttpAnswer({ details = '' }: { details?: string }): boolean {
+  return httpStatus.test(details);
 }

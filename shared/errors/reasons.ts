@@ -39,7 +39,7 @@ export const reasons = {
   NO_TRACKER: { code: status.UNAVAILABLE, action: 'Start a JobTracker, or check the addresses.' },
   OLDER_TRACKER: {
     code: status.UNAVAILABLE,
-    action: 'Update the servers that do not know a field of the job, then call again with the same ids.',
+    action: 'Upgrade the JobTrackers, then the gateways, and call again with the same ids.',
   },
   STORE_LOCKED: {
     code: status.UNAVAILABLE,

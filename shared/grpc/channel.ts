@@ -8,6 +8,7 @@ import {
 } from '@grpc/grpc-js';
 import { channelAccess, serverName, tlsOnly } from '../access/access.js';
 import { systemClock } from '../time/clock.js';
+import { CheckedChannel } from './checked-channel.js';
 import { inProcessPeers, isInProcess } from './in-process.js';
 import { refusedCall } from './in-process-server.js';
 import { clientOptions, ownConnectionOptions } from './options.js';
@@ -20,6 +21,8 @@ type ClientClass<C> = new (address: string, channel: ChannelCredentials, options
  */
 const insecure = credentials.createInsecure();
 
+const checkedChannel: ClientOptions = { channelFactoryOverride: (...settings) => new CheckedChannel(...settings) };
+
 /**
  * Opens a client for short calls. All calls within the cluster go through this file.
  *
@@ -31,7 +34,7 @@ export function openClient<C>(service: ClientClass<C>, address: string, access?:
     ...clientOptions,
     ...serverCheck(access),
     ...agentOption(agent),
-    ...inProcessOption(address),
+    ...channelOption(address),
   });
 }
 
@@ -41,7 +44,7 @@ export function openStreamClient<C>(service: ClientClass<C>, address: string, ac
     ...ownConnectionOptions,
     ...serverCheck(access),
     ...agentOption(agent),
-    ...inProcessOption(address),
+    ...channelOption(address),
   });
 }
 
@@ -53,7 +56,7 @@ export function openStreamClient<C>(service: ClientClass<C>, address: string, ac
  */
 export function openForwardingClient(address: string, access?: string): Client {
   const channel = access === undefined ? insecure : tlsOnly(access);
-  return new Client(address, channel, { ...ownConnectionOptions, ...serverCheck(access) });
+  return new Client(address, channel, { ...ownConnectionOptions, ...serverCheck(access), ...checkedChannel });
 }
 
 function credentialsOf(access: string | undefined): ChannelCredentials {
@@ -64,9 +67,9 @@ function agentOption(agent: string | undefined): ChannelOptions {
   return agent === undefined ? {} : { 'grpc.primary_user_agent': agent };
 }
 
-/** Replaces the channel for a server in this process. Its clients only make calls and close. */
-function inProcessOption(address: string): ClientOptions {
-  if (!isInProcess(address)) return {};
+/** Chooses the channel. That for a server in this process only makes calls and closes. */
+function channelOption(address: string): ClientOptions {
+  if (!isInProcess(address)) return checkedChannel;
   const channel: Pick<ChannelInterface, 'createCall' | 'close'> = {
     createCall: (...call) => inProcessPeers.get(address)?.createCall(...call) ?? refusedCall(systemClock),
     close: () => undefined,

@@ -2,7 +2,7 @@ import { makeClientConstructor, type MethodDefinition, type ServiceDefinition } 
 import protobuf from 'protobufjs';
 import type { Type } from 'protobufjs';
 import { LtsError } from '../errors/lts-error.js';
-import { unknownField } from '../job/unknown-field.js';
+import { refuseUnknown, unknownField } from '../job/unknown-field.js';
 import { type HotCodec, hotCodecs } from './codecs/hot-codecs.js';
 import { contractJson } from './generated/contract-json.js';
 import type { Contract, MethodName, ServiceName } from './methods.js';
@@ -48,8 +48,9 @@ function once<T>(make: () => T): () => T {
 
 /** The marker that a handler gets in place of a request that cannot be decoded. Handlers refuse it. */
 export const unreadable: unique symbol = Symbol('unreadable');
-/** Throws INVALID_ARGUMENT for `unreadable`. */
+/** Throws INVALID_ARGUMENT for `unreadable`, and OLDER_TRACKER for a request or a frame that had an unknown field. */
 export function requireReadable(request: unknown): void {
+  refuseUnknown(unknownFields.get(request as object), 'request');
   if (request === unreadable)
     throw new LtsError(
       'INVALID_ARGUMENT',
@@ -86,10 +87,7 @@ function definitionOf(service: protobuf.Service, hot: typeof hotCodecs): Service
         requestStream,
         responseStream: method.responseStream === true,
         requestSerialize: writerOf(request, hot[request.name]),
-        requestDeserialize: readOrMarkUnreadable(
-          recordingUnknown(request, readerOf(request, hot[request.name])),
-          requestStream,
-        ),
+        requestDeserialize: readOrMarkUnreadable(requestReaderOf(request, hot[request.name]), requestStream),
         responseSerialize: writerOf(response, hot[response.name]),
         responseDeserialize: readerOf(response, hot[response.name]),
       };
@@ -106,7 +104,8 @@ function readerOf(type: protobuf.Type, hot: HotCodec | undefined): (bytes: Buffe
   return (bytes) => hot?.read(bytes) ?? type.toObject(type.decode(bytes), options);
 }
 
-const unknownFields = new WeakMap<object, string | undefined>();
+/** The first unknown field of the requests that had one; see `unknownField`. */
+const unknownFields = new WeakMap<object, string>();
 const sentBytes = new WeakMap<object, Buffer>();
 
 /** The bytes from which a request with a job was decoded. */
@@ -114,23 +113,16 @@ export function bytesOfRequest(request: object): Buffer | undefined {
   return sentBytes.get(request);
 }
 
-/** The field of a later release that a job of a request had before it was decoded; see `unknownField`. */
-export function unknownJobField(request: object): string | undefined {
-  return unknownFields.get(request);
-}
-
-function recordingUnknown(type: protobuf.Type, read: (bytes: Buffer) => object): (bytes: Buffer) => object {
-  const job = type.fieldsArray.find(({ resolvedType }) => resolvedType?.name === 'Job');
-  if (job === undefined) return read;
-  const holder = new protobuf.Type('Holder').add(
-    new protobuf.Field('job', job.id, 'bytes', job.repeated ? 'repeated' : undefined),
-  );
+function requestReaderOf(type: protobuf.Type, hot: HotCodec | undefined): (bytes: Buffer) => object {
+  const hasJob = type.fieldsArray.some(({ resolvedType }) => resolvedType?.name === 'Job');
+  const read = readerOf(type, undefined);
   return (bytes) => {
-    const request = read(bytes);
-    const { job: given } = holder.decode(bytes) as unknown as { job: Uint8Array | Uint8Array[] };
-    const found = [given].flat().map((each) => unknownField(Buffer.from(each)));
-    unknownFields.set(request, found.find(Boolean));
-    sentBytes.set(request, bytes);
+    // A quick codec reads only messages whose fields it knows.
+    const plain = hot?.read(bytes);
+    if (plain !== undefined) return plain;
+    const [unknown, request] = [unknownField(bytes, type), read(bytes)];
+    if (unknown !== undefined) unknownFields.set(request, unknown);
+    if (hasJob) sentBytes.set(request, bytes);
     return request;
   };
 }

@@ -10,7 +10,7 @@ import { groupForm } from '../job/job-names.js';
 import type { Logger } from '../log/logger.js';
 import type { Clock, Timer } from '../time/clock.js';
 import { every } from '../time/every.js';
-import { methodNamed, typesOf } from './contract.js';
+import { methodNamed, requireReadable, typesOf } from './contract.js';
 import type { AwaitedRun__Output } from './generated/lts/v1/AwaitedRun.js';
 import type { Instance } from './generated/lts/v1/Instance.js';
 import type { WatchEndsRequest__Output } from './generated/lts/v1/WatchEndsRequest.js';
@@ -100,8 +100,14 @@ class EndStream {
     if (this.#state !== 'closed') failStream(this.#call as never, error, this.#deps.log);
   }
 
-  #take({ runs, dropped_ids: dropped }: WatchEndsRequest__Output): void {
+  #take(frame: WatchEndsRequest__Output): void {
     if (this.#state === 'closed') return;
+    try {
+      requireReadable(frame);
+    } catch (error) {
+      return this.fail(toLtsError(error));
+    }
+    const { runs, dropped_ids: dropped } = frame;
     if (!Array.isArray(runs) || runs.length > maxRunsPerFrame)
       return this.fail(new LtsError('BAD_FRAME', `send a WatchEndsRequest with at most ${maxRunsPerFrame} runs`));
     for (const id of dropped) {

@@ -6,14 +6,16 @@ import { type Logger, silentLogger } from '../log/logger.js';
 import { type Clock, systemClock } from '../time/clock.js';
 import { serverOptions } from './options.js';
 import { listenForBoth, stopAccepting } from './plain-text.js';
+import { addProtocolService } from './protocol-service.js';
 import { widenWindows } from './server-windows.js';
 
-/** A server with the options that every server here has. */
+/** A server with the options and the protocol check that every server here has. */
 export function createServer(log: Logger = silentLogger): Server {
   // Silences the library's own output, because its errors are reported with our messages.
   setLogVerbosity(logVerbosity.NONE);
   const server = new Server(serverOptions);
   widenWindows(server, log);
+  addProtocolService(server, log);
   return server;
 }
 

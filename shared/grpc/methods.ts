@@ -6,6 +6,7 @@ import type { ProtoGrpcType as ClusterProto } from './generated/cluster_service.
 import type { ProtoGrpcType as FailStoreProto } from './generated/fail_store_service.js';
 import type { ProtoGrpcType as FeedbackProto } from './generated/feedback_service.js';
 import type { ProtoGrpcType as JobProto } from './generated/job_service.js';
+import type { ProtoGrpcType as ProtocolProto } from './generated/protocol_service.js';
 import type { ProtoGrpcType as ScheduleProto } from './generated/schedule_service.js';
 import type { ProtoGrpcType as StatisticsProto } from './generated/statistics_service.js';
 import type { ProtoGrpcType as TaskProto } from './generated/task_service.js';
@@ -24,6 +25,7 @@ export type Contract = (AdminProto &
   FailStoreProto &
   FeedbackProto &
   JobProto &
+  ProtocolProto &
   ScheduleProto &
   StatisticsProto &
   TaskProto &

@@ -25,8 +25,8 @@ type Field = Pick<protobuf.Field, 'name' | 'type' | 'resolvedType' | 'repeated' 
 type Fields = Readonly<Record<number, Field | undefined>>;
 
 const text: Field = { name: 'entry', type: 'string', resolvedType: null, repeated: false, map: false };
-/** The fields of a map entry. All maps of a job have texts as keys and values. */
-const mapEntry: Fields = { 1: text, 2: text };
+/** Returns the fields of an entry of a map. All maps of the contract have texts as keys. */
+const entryOf = ({ type, resolvedType }: Field): Fields => ({ 1: text, 2: { ...text, type, resolvedType } });
 
 /**
  * Finds a field or a value of an enum that this release does not know and must not ignore, at any depth. Returns words for
@@ -35,9 +35,9 @@ const mapEntry: Fields = { 1: text, 2: text };
  * Throws INVALID_ARGUMENT for bytes that no encoder writes, even if protobufjs reads them: it goes by the number of a field,
  * not by its wire type. Parts and retries cut fields out of the bytes, which would make another job than the checked one.
  */
-export function unknownField(job: Buffer): string | undefined {
-  const walk = new FieldScanner(job);
-  walk.message(job.length, jobMessage().fieldsById, '', 0);
+export function unknownField(bytes: Buffer, type: protobuf.Type = jobMessage()): string | undefined {
+  const walk = new FieldScanner(bytes);
+  walk.message(bytes.length, type.fieldsById, '', 0);
   return walk.unknown;
 }
 
@@ -47,16 +47,19 @@ export function unreadableJob(cause?: unknown): LtsError {
   return new LtsError('INVALID_ARGUMENT', message, { cause });
 }
 
-/** Refuses a job of a later release, which would run without its calendar or limit. Throws OLDER_TRACKER. */
-export function refuseUnknown(found: string | undefined, server: 'JobTracker' | 'server' = 'JobTracker'): void {
+/**
+ * Refuses a job or a request of a later release. Without its field, a job would run without its limit, or a cancel
+ * without its filter. Throws OLDER_TRACKER.
+ */
+export function refuseUnknown(found: string | undefined, what: 'job' | 'request' = 'job'): void {
   if (found === undefined) return;
   throw new LtsError(
     'OLDER_TRACKER',
-    `the job has ${found}, which this ${server} does not know; update it, or generate the client from its proto/lts/v1`,
+    `the ${what} has ${found}, which this server does not know; upgrade it, or generate the client from its proto/lts/v1`,
   );
 }
 
-/** One pass over the bytes of a job. Each `end` is that of the enclosing message. */
+/** One pass over the bytes of a message. Each `end` is that of the enclosing message. */
 class FieldScanner {
   unknown: string | undefined;
   readonly #bytes: Buffer;
@@ -83,7 +86,7 @@ class FieldScanner {
 
   #value(end: number, field: Field, wireType: number, path: string, depth: number): void {
     const { resolvedType: type } = field;
-    const inner = field.map ? mapEntry : type !== null && 'fieldsById' in type ? type.fieldsById : undefined;
+    const inner = field.map ? entryOf(field) : type !== null && 'fieldsById' in type ? type.fieldsById : undefined;
     const expected = inner === undefined ? (wireTypes[field.type] ?? varint) : delimited;
     if (field.repeated && expected !== delimited && wireType === delimited) {
       for (const packedEnd = this.#endOfValue(end); this.#at < packedEnd;)

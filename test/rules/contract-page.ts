@@ -7,15 +7,14 @@ import { generatedPage, inline, slug, table } from './markdown.js';
 import { typesOf } from '../../shared/grpc/contract.js';
 import type { MethodName } from '../../shared/grpc/methods.js';
 
-const introduction = `The gRPC services, messages and enums of the package \`lts.v1\`, from [the proto files](../../proto/lts/v1). The contract only grows within
-\`v1\`. It calls a run an \`Instance\`. See also [errors](errors.md), [JSON over HTTP](../guides/other-languages.md#json-over-http) and
+const introduction = `The gRPC services, messages and enums of the package \`lts.v1\`, from [the proto files](../../proto/lts/v1). Its wire format and JSON stay
+compatible within \`v1\`. It calls a run an \`Instance\`. See also [errors](errors.md), [JSON over HTTP](../guides/other-languages.md#json-over-http) and
 [the worker protocol](worker-protocol.md), which also has [the internal calls and fields](worker-protocol.md#internal-calls-and-fields).
 
 Leave a field that is "Output only" out of requests. A \`wait\` or \`page_size\` above its maximum is lowered to it.
 [\`buf.gen.yaml\`](../../proto/buf.gen.yaml) generates packages for Go and Java.
 
-This page describes the current release. An older server answers a call that it lacks with UNIMPLEMENTED, ignores the fields of a request that it
-does not know, and leaves newer fields of its replies unset. A job is the exception: see [mixed versions](../operations/upgrading.md#mixed-versions).
+A server refuses a request with a field or a value that it does not know: see [mixed versions](../operations/upgrading.md#mixed-versions).
 The [changelog](../../CHANGELOG.md) says what each release has added.`;
 
 const everydayCalls: [purpose: string, name: MethodName][] = [

@@ -76,7 +76,7 @@ async function waitForOne(
         !(error instanceof LtsError) ||
         error.reason === 'INTERNAL' ||
         error.reason === 'DUPLICATE_IGNORED' ||
-        error.reason === 'UNSUPPORTED' ||
+        error.reason === 'OLDER_TRACKER' ||
         error.reason === 'INVALID_ARGUMENT'
       )
         throw error;

@@ -7,7 +7,7 @@ import type { UnaryCall } from '../../../shared/grpc/unary-call.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { callInNamespace } from '../../../shared/namespace/calls.js';
 import type { Cutoff } from './cutoff.js';
-import { isSureRefusal, isTransient, OwnerSearch, toCallError } from './owner-search.js';
+import { isSureRefusal, isWorthRepeating, OwnerSearch, toCallError } from './owner-search.js';
 import type { Router } from './router.js';
 import type { TrackerClients } from './tracker-clients.js';
 
@@ -22,12 +22,6 @@ export interface CallDeps {
   submitAs?: Metadata;
   /** Namespace of `callOwner`. */
   namespace?: string | undefined;
-}
-
-/** A call to the owner of a group. */
-export interface OwnerCall extends UnaryCall {
-  /** Whether its job has a field that this process does not know either. No update of the tracker is awaited then. */
-  isNewer?: boolean;
 }
 
 /**
@@ -56,7 +50,7 @@ export function callOwner<Name extends UnaryName>(
 export async function sendToOwner(
   { router, clients, clock }: CallDeps,
   nodeGroup: string,
-  call: OwnerCall,
+  call: UnaryCall,
   timeoutMs: number,
   heldMs = 0,
 ): Promise<unknown> {
@@ -71,8 +65,7 @@ export async function sendToOwner(
         return await clients.at(address).send(call, clock.now() + tryTimeoutMs, heldMs > 0);
       } catch (error) {
         last = toCallError(error, address, router.advice);
-        if (!isTransient(last.reason) || call.signal?.aborted) throw last;
-        if (last.reason === 'OLDER_TRACKER' && call.isNewer === true) throw last;
+        if (!isWorthRepeating(last.reason) || call.signal?.aborted) throw last;
         if (last.reason === 'NOT_OWNER') progress = search.follow(nodeGroup, address, last.owner ?? '');
         else search.failed(address, last.reason);
       }
@@ -102,9 +95,7 @@ export async function pollOwner(
         return await clients.at(address).send(call, clock.now() + heldMs + timeoutMs, true);
       } catch (error) {
         last = toCallError(error, address, router.advice);
-        if (last.reason === 'UNSUPPORTED')
-          throw new LtsError('OLDER_TRACKER', `the JobTracker ${address} does not know ${call.name}; update it`);
-        if (!isTransient(last.reason) || last.reason === 'OLDER_TRACKER' || call.signal?.aborted) throw last;
+        if (!isWorthRepeating(last.reason) || call.signal?.aborted) throw last;
         if (last.reason === 'NOT_OWNER') progress = search.follow(nodeGroup, address, last.owner ?? '');
         else search.failed(address, last.reason);
         if (!isSureRefusal(error)) throw last;

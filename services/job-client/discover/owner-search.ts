@@ -31,6 +31,11 @@ export function isTransient(reason: string): boolean {
   return transientReasons.has(reason as Reason);
 }
 
+/** Whether a caller who waits for the answer should try again. An upgrade takes longer than that caller waits. */
+export function isWorthRepeating(reason: string): boolean {
+  return isTransient(reason) && reason !== 'OLDER_TRACKER';
+}
+
 /** Whether a call has certainly had no effect: a tracker has refused it, or there was no connection. */
 export function isSureRefusal(error: unknown): boolean {
   const { code, metadata, details = '' } = error as Partial<ServiceError>;

@@ -4,7 +4,7 @@ import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Ins
 import { groupInNamespace } from '../../../shared/namespace/groups.js';
 import { backoffMs } from '../../../shared/time/backoff.js';
 import { callOwner, type CallDeps } from '../discover/call-owner.js';
-import { isTransient } from '../discover/owner-search.js';
+import { isWorthRepeating } from '../discover/owner-search.js';
 
 /** Timeout of one call, including the search for a tracker. */
 const callTimeoutMs = 10_000;
@@ -134,7 +134,7 @@ export class EndWaiter {
 
 /** Whether a wait goes on after an error with this reason. */
 export function isRetryable(reason: string): boolean {
-  return isTransient(reason) || reason === 'TOO_MANY_CALLS';
+  return isWorthRepeating(reason) || reason === 'TOO_MANY_CALLS';
 }
 
 /** Rejects when the signal aborts. The work itself continues unobserved. */

@@ -1,6 +1,7 @@
 import type { ServerDuplexStream, UntypedHandleCall } from '@grpc/grpc-js';
 import { requireGroup } from '../../../shared/access/group-guard.js';
 import { invalidField, LtsError } from '../../../shared/errors/lts-error.js';
+import { requireReadable } from '../../../shared/grpc/contract.js';
 import type { FeedbackHello__Output } from '../../../shared/grpc/generated/lts/v1/FeedbackHello.js';
 import type { GroupMaster__Output } from '../../../shared/grpc/generated/lts/v1/GroupMaster.js';
 import type { JobResult__Output } from '../../../shared/grpc/generated/lts/v1/JobResult.js';
@@ -132,10 +133,12 @@ class FeedbackRelay {
     failStream(this.#call as unknown as ServerDuplexStream<never, never>, error, this.#log);
   }
 
-  #onFrame({ frame, hello, ack, alive }: WatchFeedbackRequest__Output): void {
+  #onFrame(request: WatchFeedbackRequest__Output): void {
+    const { frame, hello, ack, alive } = request;
     if (this.#closed !== undefined) return;
     this.#onlyHello = hello;
     try {
+      requireReadable(request);
       if (frame === 'hello' && hello && this.#streams === undefined) return this.#start(hello);
       if (frame === 'ack' && ack && this.#streams !== undefined) return this.#settle(ack.feedback_ids, ack.failures);
       if (frame === 'alive' && alive && this.#streams !== undefined) return this.#recordTime(alive.monotonic);

@@ -3,12 +3,12 @@ import { groupIn, isChange, type Message, type Rpc, textIn } from '../../../shar
 import { maxWaitMs, mayWait, rpcs } from '../../../shared/access/rpc-table.js';
 import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
-import { methodNamed, requireReadable, unknownJobField } from '../../../shared/grpc/contract.js';
+import { methodNamed, requireReadable } from '../../../shared/grpc/contract.js';
 import { callerLeft, type Handlers } from '../../../shared/grpc/handlers.js';
 import type { MethodName, ResponseOf, UnaryName } from '../../../shared/grpc/methods.js';
 import type { UnaryCall } from '../../../shared/grpc/unary-call.js';
 import { newId } from '../../../shared/ids.js';
-import { callAt, type CallDeps, type OwnerCall, pollOwner, sendToOwner } from '../discover/call-owner.js';
+import { callAt, type CallDeps, pollOwner, sendToOwner } from '../discover/call-owner.js';
 import { mergeNodes, mergeQueues } from './merge-status.js';
 import { passedMetadata } from './passed-metadata.js';
 import type { FailStore } from '../../../shared/failstore/fail-store.js';
@@ -70,7 +70,6 @@ export function addForwarded(
         metadata,
         // A change that is repeated after its caller has given up could undo what that caller does next.
         signal: mayWait(rpc) || isChange(rpc) ? callerLeft(call) : undefined,
-        isNewer: unknownJobField(request) !== undefined,
       });
       return rpc.name === 'AlertService/ListProblems' && !request['page_token']
         ? withOwnProblems(deps, answer)
@@ -102,7 +101,7 @@ function withId({ name, idField }: Rpc, request: Message, bytes: Buffer): Buffer
   return Buffer.concat([bytes, methodNamed(name).requestSerialize({ [idField]: newId() })]);
 }
 
-function pass(deps: ForwardDeps, rpc: Rpc, request: Message, call: OwnerCall): Promise<Buffer> {
+function pass(deps: ForwardDeps, rpc: Rpc, request: Message, call: UnaryCall): Promise<Buffer> {
   const { route, timeoutMs = defaultTimeoutMs, waitField = '' } = rpc;
   const toOwner = (): Promise<Buffer> => {
     const key = typeof route === 'object' ? textIn(request, route.by) : groupIn(rpc, request);

@@ -2,6 +2,7 @@ import type { Server } from '@grpc/grpc-js';
 import type { ServerAccess } from '../../../shared/access/server-access.js';
 import { InProcessServer } from '../../../shared/grpc/in-process-server.js';
 import { createServer, serveAt, shutDown } from '../../../shared/grpc/listen.js';
+import { addProtocolService } from '../../../shared/grpc/protocol-service.js';
 import type { HttpServer } from '../../../shared/http/serve-http.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
@@ -18,6 +19,7 @@ export class Ports {
   constructor(log: Logger, clock: Clock) {
     this.#grpc = createServer(log);
     this.#handlers = new InProcessServer(clock);
+    addProtocolService(this.#handlers, log);
     this.#log = log;
     this.#clock = clock;
   }

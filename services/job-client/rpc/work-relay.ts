@@ -5,7 +5,7 @@ import { requireGroup } from '../../../shared/access/group-guard.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import { openForwardingClient } from '../../../shared/grpc/channel.js';
-import { methodNamed } from '../../../shared/grpc/contract.js';
+import { methodNamed, requireReadable } from '../../../shared/grpc/contract.js';
 import type { WorkRequest__Output } from '../../../shared/grpc/generated/lts/v1/WorkRequest.js';
 import type { WorkResponse__Output } from '../../../shared/grpc/generated/lts/v1/WorkResponse.js';
 import { failStream, onEnd } from '../../../shared/grpc/handlers.js';
@@ -82,7 +82,9 @@ export class WorkRelay {
   }
 
   async #search(frame: Buffer): Promise<void> {
-    const { hello } = work.requestDeserialize(frame) as WorkRequest__Output;
+    const first = work.requestDeserialize(frame) as WorkRequest__Output;
+    requireReadable(first);
+    const { hello } = first;
     if (!hello) throw new LtsError('BAD_FRAME', 'the first frame has to be hello');
     const group = hello.node_group;
     if (!groupForm.test(group))

@@ -4,6 +4,7 @@ import { ackFeedback } from '../feedback/ack-feedback.js';
 import { type PollDeps, PolledFeedback } from '../feedback/polled-feedback.js';
 import { requireGroup } from '../../../shared/access/group-guard.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
+import { requireReadable } from '../../../shared/grpc/contract.js';
 import type { FeedbackHello__Output } from '../../../shared/grpc/generated/lts/v1/FeedbackHello.js';
 import type { WatchFeedbackRequest__Output } from '../../../shared/grpc/generated/lts/v1/WatchFeedbackRequest.js';
 import type { WatchFeedbackResponse } from '../../../shared/grpc/generated/lts/v1/WatchFeedbackResponse.js';
@@ -87,6 +88,7 @@ function openReceiver(call: FeedbackCall, deps: FeedbackDeps): void {
     if (ended) return;
     lastFrame = frame;
     try {
+      requireReadable(frame);
       if (frame.frame === 'hello' && frame.hello && receiver === undefined) {
         ownership.requireAccepting();
         requireGroup(call, frame.hello.submit_node_group);

@@ -5,7 +5,6 @@ import { skippedTimeOf } from '../schedule/skipped-times.js';
 import { type SkipDeps, skipNextTime } from '../catalog/skip-next-time.js';
 import { type DismissDeps, dismissalOf, dismissPeriods, openPeriodNames } from '../problems/period-requests.js';
 import { originOf, startCheckOf } from '../../../shared/access/passed-caller.js';
-import { unknownJobField } from '../../../shared/grpc/contract.js';
 import type { CompareScheduleRequest__Output } from '../../../shared/grpc/generated/lts/v1/CompareScheduleRequest.js';
 import type { CompareScheduleResponse } from '../../../shared/grpc/generated/lts/v1/CompareScheduleResponse.js';
 import type { DeleteScheduleRequest__Output } from '../../../shared/grpc/generated/lts/v1/DeleteScheduleRequest.js';
@@ -25,7 +24,6 @@ import {
   checkScheduleName,
   checkTrigger,
 } from '../../../shared/job/check-schedule-request.js';
-import { refuseUnknown } from '../../../shared/job/unknown-field.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { textsOf } from '../../../shared/rerun/plan.js';
 import type { AuditTrail } from '../audit/audit-trail.js';
@@ -208,7 +206,6 @@ function applyDefinitions(
   request: ReceivedOf<'ScheduleService/ApplyDefinitions'>,
   call: IncomingCall,
 ): Promise<ReplyOf<'ScheduleService/ApplyDefinitions'>> {
-  refuseUnknown(unknownJobField(request));
   if (request.unowned) return definitions.record(request);
   return definitions.apply(request, (change) => audit.recordChange(call, change), startCheckOf(call));
 }
@@ -218,7 +215,6 @@ function putSchedule(
   request: ReceivedOf<'ScheduleService/PutSchedule'>,
   call: IncomingCall,
 ): Promise<ReplyOf<'ScheduleService/PutSchedule'>> {
-  refuseUnknown(unknownJobField(request));
   return definitions.put(request, (change) => audit.recordChange(call, change));
 }
 
@@ -227,7 +223,6 @@ async function updateSchedule(
   request: UpdateScheduleRequest__Output,
   call: IncomingCall,
 ): Promise<UpdateScheduleResponse> {
-  refuseUnknown(unknownJobField(request));
   const { instance_id: instanceId, job, fields, version, restore_version: restored } = request;
   const isRestore = restored !== 0;
   const name = startedBy(call, request);

@@ -3,6 +3,7 @@ import { requireGroup } from '../../../shared/access/group-guard.js';
 import { LtsError, messageOf, toLtsError } from '../../../shared/errors/lts-error.js';
 import { reasons } from '../../../shared/errors/reasons.js';
 import { quoted } from '../../../shared/errors/quoted.js';
+import { requireReadable } from '../../../shared/grpc/contract.js';
 import type { Hello__Output } from '../../../shared/grpc/generated/lts/v1/Hello.js';
 import type { Progress__Output } from '../../../shared/grpc/generated/lts/v1/Progress.js';
 import type { WorkRequest__Output } from '../../../shared/grpc/generated/lts/v1/WorkRequest.js';
@@ -135,6 +136,7 @@ class WorkStream {
   }
 
   #take(frame: WorkRequest__Output): void {
+    requireReadable(frame);
     const worker = this.#worker;
     if (frame.frame === 'hello' && frame.hello) return this.#hello(frame.hello);
     if (worker === undefined) throw badFrame(`the first frame is ${frame.frame ?? 'empty'}; it has to be hello`);
@@ -179,7 +181,7 @@ class WorkStream {
         this.#session.end();
         return this.#closed();
       default:
-        throw badFrame('the frame is empty, unreadable or of a kind that this tracker does not know');
+        throw badFrame('the frame is empty or unreadable');
     }
   }
 

@@ -2,12 +2,14 @@ import { once } from 'node:events';
 import { createServer, type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
+import { answerProtocolCheck } from '../../../test/kit/answer-protocol-check.js';
 import { systemClock } from '../../../shared/time/clock.js';
 import { OwnerCalls } from './owner-calls.js';
 
 it('repeats a call that a proxy resets, as nginx does when its gateway dies', async () => {
   let tries = 0;
-  const proxy = createServer().on('stream', (stream: ServerHttp2Stream) => {
+  const proxy = createServer().on('stream', (stream: ServerHttp2Stream, headers) => {
+    if (answerProtocolCheck(stream, headers)) return;
     stream.on('error', () => undefined).resume();
     stream.respond({ 'content-type': 'application/grpc' }, { waitForTrailers: true });
     if (++tries === 1) stream.destroy(new Error('the gateway is gone'));

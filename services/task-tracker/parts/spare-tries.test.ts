@@ -3,6 +3,7 @@ import { createServer, type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { answerProtocolCheck } from '../../../test/kit/answer-protocol-check.js';
 import { eventually } from '../../../test/kit/eventually.js';
 import { VirtualClock } from '../../../test/kit/virtual-clock.js';
 import { systemClock } from '../../../shared/time/clock.js';
@@ -12,7 +13,8 @@ import { OwnerCalls } from './owner-calls.js';
 /** Begins a save at a proxy that answers only on demand. */
 async function beginSave(isRelayed: boolean) {
   const tries: { stream: ServerHttp2Stream; session: unknown; body: string }[] = [];
-  const proxy = createServer().on('stream', (stream: ServerHttp2Stream) => {
+  const proxy = createServer().on('stream', (stream: ServerHttp2Stream, headers) => {
+    if (answerProtocolCheck(stream, headers)) return;
     const { session } = stream.on('error', () => undefined);
     const read = buffer(stream.iterator({ destroyOnReturn: false }));
     void read.then((body) => tries.push({ stream, session, body: body.toString('hex') }));

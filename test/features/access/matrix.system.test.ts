@@ -84,7 +84,8 @@ it('lets each role call what the table says, at the gateway and at the tracker',
     for (const { path, permission } of methods) {
       const method = methodAt(path);
       if (method === undefined) throw new Error(`the contract has no ${path}`);
-      const withoutToken = permission.needsNoToken === true ? 'INVALID_ARGUMENT' : 'TOKEN_INVALID';
+      const whenLetIn = permission.method === 'CheckProtocol' ? 'OK' : 'INVALID_ARGUMENT';
+      const withoutToken = permission.needsNoToken === true ? whenLetIn : 'TOKEN_INVALID';
       expect([path, await call(client, method, undefined)]).toEqual([path, withoutToken]);
       for (const role of everyone) {
         const held = role === undefined ? [] : withIncluded(role);

@@ -1,15 +1,15 @@
 /** The home page when the problems are unknown. The gateway is a stand-in with the answers of each test. */
-import { type sendUnaryData, Server, ServerCredentials, status } from '@grpc/grpc-js';
+import { type sendUnaryData, ServerCredentials, status } from '@grpc/grpc-js';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { contract } from '../../../shared/grpc/contract.js';
-import { listen } from '../../../shared/grpc/listen.js';
+import { createServer, listen } from '../../../shared/grpc/listen.js';
 import { ServiceProcess } from '../../kit/service-process.js';
 import { openPage, startBrowser, usualView, type View } from '../../harness/console/browser.js';
 
 /** The answer or the error of each method. All others answer with empty messages. */
 let answers: Record<string, object | status>;
-const gateway = new Server();
+const gateway = createServer();
 let site: ServiceProcess;
 let browser: Browser;
 

@@ -797,6 +797,7 @@ export const requestRpcs: Record<string, RequestRpc> = {
     cases: [taken('nothing', {})],
   },
   'ClusterService/WatchCluster': { type: 'WatchClusterRequest', valid: () => ({}), cases: [taken('nothing', {})] },
+  'ProtocolService/CheckProtocol': { type: 'CheckProtocolRequest', valid: () => ({}), cases: [taken('nothing', {})] },
   'FailStoreService/ListEntries': {
     type: 'ListEntriesRequest',
     valid: () => ({}),

@@ -25,6 +25,7 @@ const ofBoth = [
   'AlertService',
   'TaskService',
   'FeedbackService',
+  'ProtocolService',
 ];
 /** The services of each node. */
 const served = {
@@ -75,7 +76,7 @@ const grounds = [
 const tell = (caller: Caller, rpc: string, bytes: Buffer): Promise<Told<object>> =>
   rpcs.get(rpc)?.responseStream ? caller.firstOf(rpc, bytes) : caller.tell(rpc, bytes);
 
-/** An unknown field or value of an enum in a job may be one of a later release. */
+/** An unknown field or value of an enum may be one of a later release. */
 const ofLaterRelease = (reason: string | undefined): status[] =>
   reason === 'OLDER_TRACKER' ? [status.UNAVAILABLE] : [];
 

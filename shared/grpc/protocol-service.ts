@@ -1,0 +1,20 @@
+import type { Server } from '@grpc/grpc-js';
+import { LtsError } from '../errors/lts-error.js';
+import type { Logger } from '../log/logger.js';
+import { protocol } from '../protocol.js';
+import { contract } from './contract.js';
+import { createHandlers } from './handlers.js';
+import type { ReceivedOf } from './methods.js';
+
+/** Serves ProtocolService. Like a health check, it needs no token, counts for no limit, and is not audited. */
+export function addProtocolService(server: Pick<Server, 'addService'>, log: Logger): void {
+  server.addService(contract.ProtocolService.service, {
+    CheckProtocol: createHandlers(log).unary(({ protocol: needed }: ReceivedOf<'ProtocolService/CheckProtocol'>) => {
+      if (needed <= protocol) return {};
+      throw new LtsError(
+        'OLDER_TRACKER',
+        `the server has protocol ${protocol}, and the caller needs ${needed}; upgrade the JobTrackers, then the gateways`,
+      );
+    }),
+  });
+}
