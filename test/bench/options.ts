@@ -23,7 +23,7 @@ export const usage = `npm run bench -- --scenario NAME [options]
                     python: the Python library against Celery on a synced Redis, with 8 processes each;
                     growth: what each operation costs with a history, and with one ten times as long (--jobs);
                     subtasks: a run with very many parts against as many plain jobs, and how soon shards begin;
-                    batches: the time of runParts against that of addParts;
+                    batches: the time of parts of a job type against that of plain parts;
                     workflows: how soon a step begins after the one before, against the submit of a plain job;
                     access: whether jobs pause while certificates change and tokens are revoked;
                     console: how soon its pages show a long history (--jobs), and what open pages cost a busy tracker;

@@ -130,10 +130,10 @@ test('pollers: their rate and latency beside the stream, and submits beside idle
   });
 });
 
-test('batches: runParts against addParts', async () => {
+test('batches: parts of a job type against plain parts', async () => {
   const { code, stdout, stderr } = await bench(['--scenario', 'batches', '--jobs', '2000', '--rounds', '1', '--json']);
   expect({ code, stderr }).toMatchObject({ code: 0 });
-  expect(lastLine(stdout)).toMatchObject({ scenario: 'batches', parts: 2_000, time_ratio: positive });
+  expect(lastLine(stdout)).toMatchObject({ scenario: 'batches', parts: 2_000, typed_ratio: positive });
 });
 
 test('subtasks: parts of a run against as many plain jobs, and how soon jobs begin', async () => {

@@ -60,11 +60,12 @@ export function witnessRunners(folder: string): Runners {
       if (attempt === 1) throw new RetryLater(500);
     }),
     /** Adds as many quick parts as the payload says, and fails unless each has succeeded. */
-    map: witnessed(async ({ job, addParts, waitForParts }) => {
-      const added = await addParts(
-        Array.from({ length: Number(job.text()) }, () => ({ type: 'quick', max_lost: 1_000 })),
+    map: witnessed(async ({ job, runParts }) => {
+      const added = Number(job.text());
+      const parts = await runParts(
+        'quick',
+        Array.from({ length: added }, (_, at) => ({ name: `part-${at}`, type: 'quick', max_lost: 1_000 })),
       );
-      const parts = await waitForParts();
       let succeeded = 0;
       for await (const part of parts.results()) if (part.succeeded) succeeded++;
       if (succeeded !== added) throw new DoNotRetry(`${succeeded} of ${added} parts succeeded`);

@@ -13,7 +13,7 @@ import type { World } from './world.js';
 const callMs = 2_000;
 const pauseMs = 300;
 
-/** The calls that the worker library needs to run shards and workflows. */
+/** The calls that the worker library needs to run parts, shards and workflows. */
 export interface Surroundings {
   world: World;
   process: Process;

@@ -12,7 +12,7 @@ import { endWait } from '../../services/task-tracker/run/end-wait.js';
 import { Outcome } from '../../services/task-tracker/run/outcome.js';
 import { runSharded } from './sim-shards.js';
 import { planOfStep, runSimulated } from './sim-workflows.js';
-import { addParts, haveEnded, partCount } from './sim-parts.js';
+import { partCount, runParts } from './sim-parts.js';
 import type { Process, Scheduled } from './scheduler.js';
 import type { World } from './world.js';
 
@@ -23,7 +23,7 @@ interface Run {
   end: Scheduled;
   /** Whether it waits for parts, without a slot. */
   waits: boolean;
-  /** Stops the code of the library that runs its shards. */
+  /** Stops the code of the library that runs its parts, shards or steps. */
   stop: AbortController;
 }
 
@@ -125,10 +125,7 @@ export class SimRunner {
     if (!waits) return;
     end.cancel();
     if (!job.workflow) this.#send({ kind: 'addsParts', handle });
-    if (isCut) return this.#runSteps(run, job);
-    addParts(this.#world, this.#process, this.#ownerOf, facts, job, parts);
-    this.#send({ kind: 'waits', handle, canHandOver: true });
-    this.#waitForParts(handle, run, parts);
+    this.#runParts(run, job);
   }
 
   /** Returns the plan of a wait, or of a job that sleeps until a signal. */
@@ -149,27 +146,24 @@ export class SimRunner {
     };
   }
 
-  /** Runs the shards or the steps of a job. */
-  #runSteps({ facts, stop }: Run, job: Job__Output): void {
+  /** Runs the parts, the shards or the steps of a job. */
+  #runParts({ facts, plan, stop }: Run, job: Job__Output): void {
     const { handle } = facts;
     const around = {
       ...{ world: this.#world, process: this.#process, clock: this.#clock, news: this.#news },
       ownerOf: this.#ownerOf,
     };
-    (job.workflow ? runSimulated : runSharded)(around, facts, job, stop.signal, () =>
-      this.#send({ kind: 'waits', handle, canHandOver: true }),
-    ).then(
-      (succeeded) => this.#end(handle, succeeded ? 'SUCCESS' : 'FAILED'),
+    const onWaiting = (): void => this.#send({ kind: 'waits', handle, canHandOver: true });
+    const run = async (): Promise<RunPlan['outcome']> => {
+      if (!job.workflow && !job.sharding)
+        return runParts(around, facts, job, stop.signal, onWaiting).then(() => plan.outcome);
+      const succeeded = await (job.workflow ? runSimulated : runSharded)(around, facts, job, stop.signal, onWaiting);
+      return succeeded ? 'SUCCESS' : 'FAILED';
+    };
+    run().then(
+      (outcome) => this.#end(handle, outcome),
       () => stop.signal.aborted || this.#end(handle, 'EXCEPTION'),
     );
-  }
-
-  #waitForParts(handle: number, run: Run, parts: number): void {
-    const check = (): void => {
-      if (!haveEnded(this.#world, run.facts.instanceId, parts)) return this.#waitForParts(handle, run, parts);
-      this.#end(handle, run.plan.outcome);
-    };
-    run.end = this.#world.scheduler.after(100, `looks at the parts of ${run.facts.instanceId}`, check, this.#process);
   }
 
   #abort(handles: readonly number[], why: AbortReason): void {

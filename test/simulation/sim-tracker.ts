@@ -186,6 +186,7 @@ export class SimTracker {
       [methods.submitStream.path, { duplex: jobs['SubmitStream'] as never }],
       [methods.cancelJob.path, { unary: jobs['CancelJob'] as never }],
       [unaryMethod('JobService/SignalJob').path, { unary: jobs['SignalJob'] as never }],
+      [unaryMethod('JobService/ReadBatch').path, { unary: jobs['ReadBatch'] as never }],
       [unaryMethod('JobService/PlaceShards').path, { unary: jobs['PlaceShards'] as never }],
       [unaryMethod('JobService/ChangeWorkflow').path, { unary: jobs['ChangeWorkflow'] as never }],
       [unaryMethod('ScheduleService/ApplyDefinitions').path, { unary: schedules['ApplyDefinitions'] as never }],

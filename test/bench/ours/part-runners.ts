@@ -1,11 +1,10 @@
-import type { RunnerContext, Runners } from '../../../services/task-tracker/index.js';
+import type { NamedPart, RunnerContext, Runners } from '../../../services/task-tracker/index.js';
 import { jobType } from '../../../services/task-tracker/job-type.js';
 import { systemClock } from '../../../shared/time/clock.js';
 
 /** How long the steps of a run with parts took, in milliseconds. */
 export interface MapTimes {
-  /** Until all parts were added, and until all had ended. */
-  added: number;
+  /** Until all parts had ended. */
   ended: number;
   /** Time to read all results. */
   read: number;
@@ -20,38 +19,36 @@ export interface MapOrder {
   text: string;
 }
 
-async function map({ job, addParts, waitForParts }: RunnerContext): Promise<MapTimes> {
+async function map({ job, runParts }: RunnerContext): Promise<MapTimes> {
   const { parts, text } = job.json<MapOrder>();
   const from = systemClock.monotonic();
   const since = (): number => systemClock.monotonic() - from;
-  await addParts(partsOf(parts, text));
-  const added = since();
-  const { failed, results } = await waitForParts();
+  const { failed, results } = await runParts('rows', partsOf(parts, text));
   const ended = since();
   let count = 0;
   for await (const { succeeded } of results()) if (succeeded) count++;
-  return { added, ended, read: since() - ended, failed, results: count };
+  return { ended, read: since() - ended, failed, results: count };
 }
 
 const work = jobType<string>({ type: 'work', node_group: 'subtasks' });
 
-/** Runs named parts by the call that the job's type names. Returns the milliseconds up to the last result. */
-async function mapNamed({ job, runParts, addParts, waitForParts }: RunnerContext): Promise<number> {
+/** Runs plain parts or those of a job type, as the job's type says. Returns the milliseconds up to the last result. */
+async function mapNamed({ job, runParts }: RunnerContext): Promise<number> {
   const { parts: length, text: payload } = job.json<MapOrder>();
   const from = systemClock.monotonic();
   const names = Array.from({ length }, (_, at) => `row-${at}`);
   const parts = names.map((name) =>
     job.type === 'typedParts' ? work.part(name, payload) : { name, type: 'work', payload },
   );
-  const { results } = await (job.type === 'addParts' ? addParts(parts).then(waitForParts) : runParts('rows', parts));
+  const { results } = await runParts('rows', parts);
   let count = 0;
   for await (const { succeeded } of results()) if (succeeded) count++;
   if (count !== length) throw new Error(`${count} of ${length} parts succeeded`);
   return systemClock.monotonic() - from;
 }
 
-function* partsOf(count: number, payload: string): Generator<{ type: string; payload: string }> {
-  for (let number = 0; number < count; number++) yield { type: 'work', payload };
+function* partsOf(count: number, payload: string): Generator<NamedPart> {
+  for (let number = 1; number <= count; number++) yield { name: String(number), type: 'work', payload };
 }
 
 /** The payload of jobs that measure their start is the time of their submit. */
@@ -59,7 +56,7 @@ const startedAfter = ({ job }: RunnerContext): number => systemClock.now() - Num
 
 /** By the role of a worker process: what it runs. */
 const roles: Record<string, Runners> = {
-  mapper: { map, addParts: mapNamed, runParts: mapNamed, typedParts: mapNamed },
+  mapper: { map, runParts: mapNamed, typedParts: mapNamed },
   worker: {
     work: () => undefined,
     start: startedAfter,

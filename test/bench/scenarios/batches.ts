@@ -4,28 +4,27 @@ import { type Report, table } from '../report.js';
 import { ratio, whole } from './numbers.js';
 import { onStage } from './subtasks.js';
 
-/** Compares the times of `addParts`, `runParts` and parts of a job type for the same names, up to the last result, in turns. */
+/** Compares the times of plain parts and parts of a job type for the same names, up to the last result, in turns. */
 export function batches(options: Options): Promise<Report> {
   return onStage(options, async (stage) => {
-    const times = { addParts: [] as number[], runParts: [] as number[], typedParts: [] as number[] };
-    const calls = ['addParts', 'runParts', 'typedParts'] as const;
+    const times = { runParts: [] as number[], typedParts: [] as number[] };
+    const calls = ['runParts', 'typedParts'] as const;
     for (const call of calls) await stage.timeOfNamed(call, Math.ceil(options.jobs / 10));
     for (let round = 0; round < options.rounds; round++)
       for (const call of round % 2 === 0 ? calls : calls.toReversed())
         times[call].push(await stage.timeOfNamed(call, options.jobs));
-    const [added, run] = [median(times.addParts), median(times.runParts)];
+    const run = median(times.runParts);
     const typed = median(times.typedParts);
-    const row = [whole(added), whole(run), ratio(run, added), whole(typed), ratio(typed, run)];
+    const row = [whole(run), whole(typed), ratio(typed, run)];
     return {
       text: [
         `batches: ${options.store}; ${whole(options.jobs)} parts; medians of ${options.rounds}`,
-        table(['addParts ms', 'runParts ms', 'ratio', 'type.part ms', 'to runParts'], [row]),
+        table(['plain ms', 'type.part ms', 'ratio'], [row]),
       ].join('\n'),
       json: {
         scenario: 'batches',
         store: options.store,
         parts: options.jobs,
-        time_ratio: run / added,
         typed_ratio: typed / run,
       },
       fault: undefined,

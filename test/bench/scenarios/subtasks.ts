@@ -193,7 +193,7 @@ class Stage {
     return { partsPerS: (jobs / ended) * 1_000, readPerS: (jobs / read) * 1_000, starts };
   }
 
-  async timeOfNamed(call: 'addParts' | 'runParts' | 'typedParts', parts: number): Promise<number> {
+  async timeOfNamed(call: 'runParts' | 'typedParts', parts: number): Promise<number> {
     const order: MapOrder = { parts, text: 'x'.repeat(this.#options.payload) };
     return Number((await this.#client.run(this.#job(call, JSON.stringify(order)))).message);
   }
