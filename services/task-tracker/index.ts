@@ -7,7 +7,6 @@ export {
   type JobPart,
   type NamedPart,
   type NewPart,
-  type PartInput,
   type PartResult,
   RunAborted,
   type Runner,

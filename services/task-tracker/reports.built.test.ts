@@ -246,13 +246,3 @@ describe('the node id', () => {
     );
   });
 });
-
-it('a run that goes on from a checkpoint cannot add a part whose number an earlier attempt may have used', async () => {
-  const tracker = await fakeTracker();
-  await startWorker(tracker, ({ addParts }) => addParts([{ type: 'round' }]));
-  tracker.session.tasks([taskOf({}, { attempt: 2, has_parts: true, run_state: { checkpoint: '1' } })]);
-  expect(await eventually(() => tracker.results[0])).toMatchObject({
-    outcome: 'ATTEMPT_OUTCOME_EXCEPTION',
-    message: expect.stringContaining('must name its parts'),
-  });
-});

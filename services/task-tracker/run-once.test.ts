@@ -72,9 +72,11 @@ describe('runOnce', () => {
 
   it('records parts, and gives their results in the order of adding', async () => {
     const numbers = Array.from({ length: 250 }, (_, n) => n);
-    const runner: Runner = async ({ addParts, waitForParts }) => {
-      await addParts(numbers.map((n) => ({ type: 'square', payload_json: n })));
-      const { failed, results } = await waitForParts();
+    const runner: Runner = async ({ runParts }) => {
+      const { failed, results } = await runParts(
+        'parts',
+        numbers.map((n) => ({ name: `square-${n}`, type: 'square', payload_json: n })),
+      );
       const all: string[] = [];
       for await (const { result } of results()) all.push(result);
       return { failed, all };

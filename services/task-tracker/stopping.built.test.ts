@@ -108,8 +108,8 @@ describe('a shutdown', () => {
     const tracker = await fakeTracker();
     const held = gate();
     const worker = await startWorker(tracker, {
-      maps: async ({ waitForParts }) => {
-        await waitForParts();
+      maps: async ({ runParts }) => {
+        await runParts('all', []);
       },
       holds: held.runner,
     });

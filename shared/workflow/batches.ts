@@ -23,7 +23,10 @@ export const batchesSince = '0.24.0';
 export const jobPartsSince = '0.25.0';
 export const maxParallelParts = 1_000;
 
-/** The origin with which a part adds a part that has no name. The tracker replaces it by that of the adder. */
+/** The origin of shards and of the parts of `addParts`. It tells a name such as 3 from the position of an unnamed part. */
+export const namedOrigin = '1';
+
+/** The origin with which a part on a worker of 0.25.0 adds a part that has no name. The tracker replaces it by that of the adder. */
 export const unnamedOrigin = '0';
 
 /** Returns the error of a part whose name another batch has. */

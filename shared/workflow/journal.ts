@@ -42,11 +42,9 @@ export interface JournalEntry {
   followedBy?: string;
   /** Whether the function of the step has waited for parts, of which some had failed. */
   sawFailedParts?: true;
-  /** Their number. A retry drops it, because they run again. */
-  failedParts?: number | undefined;
-  /** The phase of the run at the end of the step, if its function has added or awaited parts. */
+  /** Set by a worker of 0.25.0 if the run had called `waitForParts` by the end of this step. */
   phase?: number;
-  /** Whether the runner need not reach it again: it came after a reopened failure, or from code that did not fit the run. */
+  /** Whether the runner need not reach it again, because it came after a reopened failure. */
   isOptional?: true;
 }
 
@@ -67,10 +65,8 @@ export interface Journal {
   failedAt?: string | undefined;
   /** The step that has ended the run with a result that cannot be stored. */
   unsaved?: string;
-  /** The steps that have used a replayed wait, each with its own phase of which it must add a part again. */
+  /** Set by a worker of 0.25.0: the steps that may have used incomplete results of `waitForParts`. */
   unconfirmed?: [step: string, phase: number][];
-  /** The unconfirmed steps of the earlier run that this retry has named. They owe no confirmation. */
-  mayChangeParts?: string[];
 }
 
 export const journalPrefix = '{"lts.durable":';
@@ -98,7 +94,7 @@ export function mayRetryStep(checkpoint: string): boolean {
 
 export type EntryState = 'SUCCEEDED' | 'FAILED' | 'TIMED_OUT' | 'RETRYING' | 'SLEEPING' | 'WAITING';
 
-/** Start of the names under which waits for parts are stored, with the numbers `parts`, `failed` and `phase` as value. */
+/** Start of the names under which workers of 0.25.0 store a `waitForParts`, with the numbers `parts`, `failed` and `phase` as value. */
 export const partsWaitPrefix = 'waitForParts #';
 /** The same for the wait of a batch, whose value has only `failed`. */
 export const batchWaitPrefix = 'runParts #';

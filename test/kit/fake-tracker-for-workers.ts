@@ -198,6 +198,9 @@ export class FakeTrackerForWorkers {
       listInstances: (_call: unknown, answer: sendUnaryData<ListInstancesResponse>) =>
         answer(null, { instances: [{ instance_id: newId(), state: 'INSTANCE_STATE_EXECUTING' }] }),
     });
+    this.#server.addService(contract.JobService.service, {
+      readBatch: (_call: unknown, answer: sendUnaryData<object>) => answer(null, { ended: false }),
+    });
     this.address = `127.0.0.1:${await listen(this.#server, '127.0.0.1', port)}`;
     for (const stream of this.#maps) stream.write({ map: this.#map() });
     return this;

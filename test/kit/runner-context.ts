@@ -48,7 +48,6 @@ export function contextOf(job: Job): TestContext {
     signals: {},
     runParts: unused,
     addParts: unused,
-    waitForParts: unused,
     namespace: '',
     mastership: { master: false, nodeId: '', token: 0 },
     lines,

@@ -21,7 +21,7 @@ export async function runParts(
   onWaiting: () => void,
 ): Promise<void> {
   const root = { task_id: taskId, scheduled_time: scheduledTime };
-  const owner = { instanceId, fencingToken, attempt, nodeGroup, taskId, isPart: false, repeats: '', root, signal };
+  const owner = { instanceId, fencingToken, attempt, nodeGroup, isPart: false, repeats: '', root, signal };
   const { batches } = new RunParts({ ...owner, onWaiting, warn: () => undefined }, ownerCalls(around));
   const parts = Array.from({ length: partCount(instanceId) }, (_, i) => ({
     name: `part-${i}`,

@@ -39,7 +39,6 @@ export async function runSharded(
       instanceId,
       fencingToken,
       nodeGroup,
-      taskId,
       isPart: false,
       repeats: '',
       root,

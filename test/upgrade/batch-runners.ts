@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { appendFileSync, existsSync } from 'node:fs';
 import type * as Library from '../../services/task-tracker/index.js';
+import { addAndWait } from './former-parts.js';
 
 // Runners of scenario-batches.ts. They use the library of the release whose worker loads them.
 const { DoNotRetry, durable } = (await import(process.env['UPGRADE_LIBRARY'] ?? '')) as typeof Library;
@@ -56,10 +57,7 @@ export const runners: Library.Runners = {
     await step('open', () => record(`${job.taskId} open`));
     await close(job, await runParts('invoices', partsOf(job)));
   }),
-  'added-parts': async ({ job, addParts, waitForParts }) => {
-    await addParts(partsOf(job));
-    await close(job, await waitForParts());
-  },
+  'added-parts': async (context) => close(context.job, await addAndWait(context, 'invoices', partsOf(context.job))),
   /**
    * Fills several chunks, with one result that is larger than a checkpoint. It then waits for a signal if its payload is
    * "wait", and otherwise fails before the upgrade. The hash shows whether the results are read as they were stored.

@@ -1,5 +1,6 @@
 import { appendFileSync, existsSync } from 'node:fs';
 import type * as Library from '../../services/task-tracker/index.js';
+import { addAndWait } from './former-parts.js';
 
 // Runners of scenario-durable.ts. They use the library of the release whose worker loads them.
 const { DoNotRetry, durable } = (await import(process.env['UPGRADE_LIBRARY'] ?? '')) as typeof Library;
@@ -11,13 +12,13 @@ const untilKilled = (): Promise<void> => (isUpgraded ? Promise.resolve() : new P
 /** Makes an error without a stack trace, which would store the path of this file. */
 const fault = (message: string): Error => Object.assign(new DoNotRetry(message), { stack: `DoNotRetry: ${message}` });
 
-type PartsContext = Pick<Library.RunnerContext, 'job' | 'addParts' | 'waitForParts'>;
+type PartsContext = Pick<Library.RunnerContext, 'job' | 'addParts' | 'runParts'>;
 
 /** Adds one part, and returns the names of all that the wait reports. */
-async function phase({ job, addParts, waitForParts }: PartsContext, name: string): Promise<string> {
-  await addParts([{ name, type: name, payload: `${job.taskId} ${name}` }]);
+async function phase(context: PartsContext, name: string): Promise<string> {
+  const ended = await addAndWait(context, name, [{ name, type: name, payload: `${context.job.taskId} ${name}` }]);
   const names = [];
-  for await (const part of (await waitForParts()).results()) names.push(part.name);
+  for await (const part of ended.results()) names.push(part.name);
   return names.join('+');
 }
 

@@ -18,40 +18,44 @@ const lts = new Release();
 const releases = releasesWith('durable').slice(0, sized(1, Infinity));
 
 describe.each(releases)('journals and replay marks of release %s', (release) => {
-  it.each(['sqlite', 'postgres'] as const)('continue on %s, and repeat only unfinished steps', async (kind) => {
-    const { folder, printed } = unpack(release, `durable-${kind}`);
-    onTestFinished(() => rmSync(folder, { recursive: true }));
-    const [store, address] = [await restored(kind, folder), `127.0.0.1:${await lastingPort()}`];
-    const services = new Services({ release: lts, folder, gates: join(folder, 'gates'), store, address });
-    onTestFinished(() => services.killAll());
-    await startDurableTracker(services);
-    expect(await services.printAll(Object.keys(printed))).toMatchObject(printed);
-    const before = effects(services, '').filter(Boolean);
-    // These lines have the keys of their steps, which must stay the same.
-    const unfinished = before.filter((line) => line.includes(' ship '));
-    expect(unfinished).toHaveLength(2);
+  it.each(['sqlite', 'postgres'] as const)(
+    'continue on %s with the unfinished steps, unless they need waitForParts',
+    async (kind) => {
+      const { folder, printed } = unpack(release, `durable-${kind}`);
+      onTestFinished(() => rmSync(folder, { recursive: true }));
+      const [store, address] = [await restored(kind, folder), `127.0.0.1:${await lastingPort()}`];
+      const services = new Services({ release: lts, folder, gates: join(folder, 'gates'), store, address });
+      onTestFinished(() => services.killAll());
+      await startDurableTracker(services);
+      expect(await services.printAll(Object.keys(printed))).toMatchObject(printed);
+      const before = effects(services, '').filter(Boolean);
+      // These lines have the keys of their steps, which must stay the same.
+      const unfinished = before.filter((line) => line.includes(' ship '));
+      expect(unfinished).toHaveLength(2);
 
-    const client = new JobClient({ trackers: [address] });
-    onTestFinished(() => client.close());
-    startRecordingWorker(services, 'durable-runners.js');
-    await services.run('job signal --group work --task-id saga go --value parcel-9');
-    const { instance_id } = await client.get({ node_group: 'work', task_id: 'failed' });
-    await services.run(`job retry ${instance_id} --only-failed`);
-    const tasks = ['saga', 'failed', 'cut', 'phases', 'replays'];
-    await services.until(
-      'all runs have ended',
-      (count) => tasks.every((task) => count(task, 'SUCCEEDED') === 1) && count('skips', 'FAILED') === 1,
-    );
-    // Only the stored mark tells this attempt from one that has nothing left to do.
-    expect((await client.get({ node_group: 'work', task_id: 'skips' })).message).toContain('skipped a wait');
-    const expected = [
-      ...unfinished,
-      'phases bill meter',
-      'replays read meter',
-      'replays close',
-      'saga close {"city":"Zürich","at":"1970-01-01T00:00:00.000Z"} EXPIRED receipt-4711 parcel-9',
-    ];
-    expect(effects(services, '').filter(Boolean).slice(before.length).toSorted()).toEqual(expected.toSorted());
-    expect(await lts.lts('store', 'check', '--data-dir', folder, ...store)).toMatchObject({ code: 0 });
-  });
+      const client = new JobClient({ trackers: [address] });
+      onTestFinished(() => client.close());
+      startRecordingWorker(services, 'durable-runners.js');
+      await services.run('job signal --group work --task-id saga go --value parcel-9');
+      const { instance_id } = await client.get({ node_group: 'work', task_id: 'failed' });
+      await services.run(`job retry ${instance_id} --only-failed`);
+      const tasks = ['saga', 'failed', 'cut'];
+      const refused = ['phases', 'replays', 'skips'];
+      await services.until(
+        'all runs have ended',
+        (count) =>
+          tasks.every((task) => count(task, 'SUCCEEDED') === 1) && refused.every((task) => count(task, 'FAILED') === 1),
+      );
+      for (const task_id of refused)
+        expect((await client.get({ node_group: 'work', task_id })).message).toMatch(
+          /needs waitForParts.*worker of 0\.25\.0/,
+        );
+      const expected = [
+        ...unfinished,
+        'saga close {"city":"Zürich","at":"1970-01-01T00:00:00.000Z"} EXPIRED receipt-4711 parcel-9',
+      ];
+      expect(effects(services, '').filter(Boolean).slice(before.length).toSorted()).toEqual(expected.toSorted());
+      expect(await lts.lts('store', 'check', '--data-dir', folder, ...store)).toMatchObject({ code: 0 });
+    },
+  );
 });

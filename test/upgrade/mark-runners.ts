@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import { z } from 'zod';
 import type * as Library from '../../services/task-tracker/index.js';
 import type * as TypedLibrary from '../../services/task-tracker/job-type.js';
+import { addAndWait, formerParts } from './former-parts.js';
 
 // Runners of scenario-marks.ts. They use the library of the release whose worker loads them.
 const libraryUrl = process.env['UPGRADE_LIBRARY'] ?? '';
@@ -30,7 +31,7 @@ const slowPartOf = ({ taskId }: Library.RunnerJob): Library.NamedPart => ({
 });
 
 /** Returns parts without names. Two have the same content, which only their order tells apart. */
-const unnamedPartsOf = ({ taskId }: Library.RunnerJob, lastType: string): Library.NewPart[] => [
+const unnamedPartsOf = ({ taskId }: Library.RunnerJob, lastType: string): Partial<Library.NewPart>[] => [
   { type: 'record', payload: `${taskId} twin` },
   { type: 'record', payload: `${taskId} twin` },
   { type: lastType, payload: `${taskId} last` },
@@ -83,15 +84,21 @@ export const runners: Library.Runners = {
     await addParts([slowPartOf(job)]);
     if (attempt === 1) throw withoutStack(new Error('the shop is down'));
   },
-  /** Its payload is the type of its last part. */
-  unnamed: async ({ job, addParts }) => {
-    await addParts(unnamedPartsOf(job, job.text()));
+  /** Its payload is the type of its last part. With the present library, it names the parts. */
+  unnamed: async (context) => {
+    const parts = unnamedPartsOf(context.job, context.job.text());
+    await (formerParts(context)?.addParts(parts) ??
+      context.runParts(
+        'all',
+        parts.map((part, at) => ({ ...part, name: `part-${at}` })),
+      ));
   },
   /** After a stored wait for parts, it waits for a signal if its payload is "wait", and otherwise fails before the upgrade. */
-  'stored-wait': durable(async ({ job, step, addParts, waitForParts, waitFor }) => {
-    await addParts(['a', 'b'].map((name) => ({ name, type: 'record', payload: `${job.taskId} part ${name}` })));
+  'stored-wait': durable(async (context) => {
+    const { job, step, waitFor } = context;
+    const parts = ['a', 'b'].map((name) => ({ name, type: 'record', payload: `${job.taskId} part ${name}` }));
     const names: string[] = [];
-    for await (const { name } of (await waitForParts()).results()) names.push(name);
+    for await (const { name } of (await addAndWait(context, 'all', parts)).results()) names.push(name);
     if (job.text() === 'wait') await waitFor('release', ['go']);
     await step('close', () => {
       failBeforeUpgrade('no archive');

@@ -5,7 +5,9 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { JobClient } from '../../services/job-client/index.js';
 import { jobType } from '../../services/task-tracker/job-type.js';
 import { lastingPort } from '../kit/ports.js';
-import { storesFor } from '../kit/sized.js';
+import type { ServiceProcess } from '../kit/service-process.js';
+import { sized, storesFor } from '../kit/sized.js';
+import { buildRelease } from './build-release.js';
 import { releasesWith, unpack } from './fixtures.js';
 import { Release } from './release.js';
 import { postponeDeadlines, restored } from './restore.js';
@@ -56,15 +58,46 @@ async function expectKeptOutcomes(client: JobClient): Promise<void> {
     expect((await untilState(client, runOf(task_id), 'SUCCEEDED')).message).toBe('kept outcome');
 }
 
-async function finishOtherRuns(client: JobClient): Promise<void> {
-  const failed = ['unnamed-failed', 'unnamed-retried', 'wait-failed'];
-  for (const task of failed) {
-    const { instance_id } = await client.get(runOf(task));
-    await client.retry({ instance_id, only_failed: true });
-  }
+/** The runs that only a worker of 0.25.0 can finish, each with the reason in its error. */
+const refused = {
+  'unnamed-live': /^part 1 of run \S+ has only its position/,
+  'unnamed-failed': /^part 1 of run \S+ has only its position/,
+  'unnamed-retried': /^part 1 of run \S+ has only its position/,
+  'wait-live': /needs waitForParts/,
+  'wait-failed': /needs waitForParts/,
+};
+
+async function retryFailed(client: JobClient, task: string): Promise<void> {
+  const { instance_id } = await client.get(runOf(task));
+  await client.retry({ instance_id, only_failed: true });
+}
+
+async function expectRefused(client: JobClient): Promise<void> {
+  const { run_state: state } = await client.get(runOf('wait-live'));
+  for (const task of ['unnamed-failed', 'unnamed-retried', 'wait-failed']) await retryFailed(client, task);
   await client.signal(runOf('wait-live'), 'go');
-  for (const task of [...failed, 'unnamed-live', 'wait-live', 'chunks', '北京科技', '上海科技'])
-    await untilState(client, runOf(task), 'SUCCEEDED');
+  for (const [task, reason] of Object.entries(refused)) {
+    const { message } = await untilState(client, runOf(task), 'FAILED');
+    expect(message).toMatch(reason);
+    expect(message).toContain('--only-failed on a worker of 0.25.0');
+  }
+  expect(state?.checkpoint).toContain('waitForParts #1');
+  expect((await client.get(runOf('wait-live'))).run_state?.checkpoint).toBe(state?.checkpoint);
+}
+
+/** Follows the advice of the errors. Returns the effects. */
+async function finishOnFormerWorker(services: Services, client: JobClient): Promise<string[]> {
+  const before = effects(services, '').filter(Boolean).length;
+  const former = new Services({ ...services.options, release: new Release(buildRelease('3089d245')) });
+  onTestFinished(() => former.killAll());
+  await startMarkWorker(former, 'plain');
+  for (const task of Object.keys(refused)) await retryFailed(client, task);
+  for (const task of Object.keys(refused)) await untilState(client, runOf(task), 'SUCCEEDED');
+  return effects(services, '').filter(Boolean).slice(before).toSorted();
+}
+
+async function finishOtherRuns(client: JobClient): Promise<void> {
+  for (const task of ['chunks', '北京科技', '上海科技']) await untilState(client, runOf(task), 'SUCCEEDED');
   await untilState(client, { node_group: 'bank', task_id: 'unread' }, 'SUCCEEDED');
 }
 
@@ -77,13 +110,16 @@ const effectsAfterUpgrade = [
   'retrying part',
   'retrying next',
   'retrying attempt 2',
-  'unnamed-live last',
-  'unnamed-failed last',
-  'unnamed-retried last',
-  'wait-live close a+b',
-  'wait-failed close a+b',
   '"北京科技"',
   '"上海科技"',
+];
+
+const effectsOnFormerWorker = [
+  'unnamed-failed last',
+  'unnamed-live last',
+  'unnamed-retried last',
+  'wait-failed close a+b',
+  'wait-live close a+b',
 ];
 
 describe.each(releasesWith('marks'))('marked runs, holds on keys and parts without names of release %s', (release) => {
@@ -104,17 +140,25 @@ describe.each(releasesWith('marks'))('marked runs, holds on keys and parts witho
     await expectWhole(services, printed);
     await expectHashedFound(client);
 
-    await Promise.all((['plain', 'billing', 'shop'] as const).map((name) => startMarkWorker(services, name)));
+    const start = (...names: Parameters<typeof startMarkWorker>[1][]): Promise<ServiceProcess[]> =>
+      Promise.all(names.map((name) => startMarkWorker(services, name)));
+    const workers = await start('plain', 'billing', 'shop');
     await expectKeysHeld(services, client);
-    await Promise.all((['parts', 'bank-new'] as const).map((name) => startMarkWorker(services, name)));
+    workers.push(...(await start('parts', 'bank-new')));
     await expectKeysFreed(client);
     await expectKeptOutcomes(client);
     await finishOtherRuns(client);
+    await expectRefused(client);
 
     expect(effects(services, '').filter(Boolean).slice(before.length).toSorted()).toEqual(
       effectsAfterUpgrade.toSorted(),
     );
     expect(effects(services, 'retrying').slice(2)).toEqual(['retrying part', 'retrying next', 'retrying attempt 2']);
+    // Building the former release takes too long for CI.
+    if (sized(false, true)) {
+      await Promise.all(workers.map((worker) => worker.stop()));
+      expect(await finishOnFormerWorker(services, client)).toEqual(effectsOnFormerWorker);
+    }
     expect(await lts.lts('store', 'check', '--data-dir', folder, ...store)).toMatchObject({ code: 0 });
   });
 });

@@ -1,6 +1,5 @@
 import type { AsyncResource } from 'node:async_hooks';
 import type { JournalEntry } from '../../../shared/workflow/journal.js';
-import type { StepPhases } from '../parts/frozen-wait/step-phases.js';
 import type { PromiseUse } from './promise-use.js';
 import type { Quota } from '../../../shared/workflow/durable/run-limits.js';
 import type { StepPolicy } from './step-options.js';
@@ -25,9 +24,8 @@ export interface Call {
   seenFailures: number;
   quota: Quota;
   isBusy: boolean;
-  failedParts?: number;
-  /** Set once the function of the step has added or awaited parts. */
-  phases?: StepPhases;
+  /** Whether a `runParts` in the function of the step has reported failed parts. */
+  sawFailedParts?: true;
   use: PromiseUse;
   settle: (entry: JournalEntry) => void;
 }

@@ -15,7 +15,6 @@ import {
   type Journal,
   type JournalEntry,
   jsonOfEntry,
-  partsWaitPrefix,
   sleepMessage,
 } from '../../../shared/workflow/journal.js';
 import type { JobContext } from '../run/job-context.js';
@@ -23,7 +22,6 @@ import { noteCause } from '../run/noted-cause.js';
 import { DoNotRetry, Outcome } from '../run/outcome.js';
 import { endingOf } from '../run/settle.js';
 import { JournalWriter } from './journal-writer.js';
-import { type ListedPart, StepPhases, unconfirmedStepError } from '../parts/frozen-wait/step-phases.js';
 import { tryStep } from './try-step.js';
 import { StepFailed } from './types.js';
 import { PromiseUse } from './promise-use.js';
@@ -54,10 +52,6 @@ const runningStep = new AsyncLocalStorage<Call>();
  */
 export class DurableAttempt {
   readonly abort: WatchedSignal;
-  /** Grows with each wait for parts, also with those in the steps that a replay skips. */
-  phase = 0;
-  /** Whether two steps have been open at once. A wait for parts counts as one. */
-  hasBranches = false;
   readonly #context: JobContext;
   readonly #clock: Clock;
   readonly #journal: JournalWriter;
@@ -123,15 +117,6 @@ export class DurableAttempt {
     return this.#journal.isReplaying && !this.isInStep;
   }
 
-  get hasRunnerEnded(): boolean {
-    return this.#end !== undefined;
-  }
-
-  /** Names of the calls whose results the runner has got, and of those that are open. */
-  get callNames(): Record<'ended' | 'open', string[]> {
-    return { ended: this.#seen.map(({ name }) => name), open: [...this.#open.keys()] };
-  }
-
   get entries(): readonly JournalEntry[] {
     return this.#journal.entries;
   }
@@ -140,28 +125,16 @@ export class DurableAttempt {
     return this.#journal.find(name);
   }
 
-  allowRollback(): Promise<void> {
-    return this.#journal.allowRollback();
-  }
-
   /** Adds parts outside of steps. Like a step, they may make up for the failed parts that the runner has seen. */
   addParts<T>(add: () => Promise<T>, name = 'addParts'): Promise<T> {
     const failures = this.#seenFailures.filter(hasFailedParts);
     return this.hold(failures.length === 0 ? add() : this.#journal.beforeStep(name, failures).then(add));
   }
 
-  /** Returns the phases of the running step, if there is one. Its entry then keeps the phase of the run. */
-  useStepPhases(list: (label: string) => Promise<ListedPart[]>): StepPhases | undefined {
+  /** Notes in the entry of the running step that its batch has failed parts. */
+  noteFailedParts(): void {
     const call = this.#stepAround();
-    return call && (call.phases ??= new StepPhases(call.name, this.#journal, list));
-  }
-
-  /** Notes in the entry of the running step if its wait for parts finds failed ones. */
-  async waitInStep<T extends { failed: number }>(wait: Promise<T>): Promise<T> {
-    const call = this.#stepAround();
-    const ended = await wait;
-    if (call !== undefined) call.failedParts = ended.failed;
-    return ended;
+    if (call !== undefined) call.sawFailedParts = true;
   }
 
   /** Stops the turns during work that each attempt repeats, so that its duration decides no race. */
@@ -203,7 +176,6 @@ export class DurableAttempt {
       }
     });
     result.catch(() => undefined);
-    this.hasBranches ||= [...this.#open.values()].filter(({ order }) => 'work' in order).length > 1;
     this.#schedule();
     return use.watch(result);
   }
@@ -253,7 +225,7 @@ export class DurableAttempt {
     const result =
       this.#stop === undefined ? this.#journal.nextResult((name) => this.#open.get(name)?.isBusy === false) : undefined;
     if (result && isElsewhere) return this.#awaitOtherWork();
-    if (result && this.#deliver(result)) return this.#schedule();
+    if (result) return this.#deliver(result);
     const calls = this.#liveCalls(isElsewhere);
     const loading = this.#waits.load(waitsOf(calls));
     if (loading) return void this.hold(loading.catch((error: Error) => this.fail(error)));
@@ -295,8 +267,7 @@ export class DurableAttempt {
       calls.some((call) => 'signals' in call.order && (call.isBusy || this.#dueAt(call) <= time));
     let news: Promise<boolean> | undefined;
     for (const { call, at } of due) {
-      // A step with parts is tried again in a new attempt, which replays its waits.
-      if ((holdsSteps || call.phases) && 'work' in call.order) continue;
+      if (holdsSteps && 'work' in call.order) continue;
       const isDue = at <= ('work' in call.order ? time : waitTime);
       // A message is taken only if it is the runner's next result. Otherwise it could lose a race, and be lost.
       if (isDue && 'receives' in call.order && this.#journal.nextResult((name) => this.#open.has(name))) return;
@@ -323,9 +294,7 @@ export class DurableAttempt {
     const calls = this.#wanted()
       .filter(({ order, use }) => ('receives' in order ? use.isPending : !('work' in order && use.leftBy)))
       .filter((call) => end === undefined || ('error' in end && handlesFailure(call)));
-    // A wait that extends a stored one is part of the replay.
-    const isReplay = ({ name }: Call): boolean => name.startsWith(partsWaitPrefix) && name.includes('.');
-    const goesOn = calls.some((call) => ('work' in call.order ? !isReplay(call) : !isElsewhere));
+    const goesOn = calls.some(({ order }) => 'work' in order || !isElsewhere);
     const skipped = (goesOn || (end && 'value' in end)) && this.#journal.skipped;
     if (skipped) this.#stop ??= { error: new DoNotRetry(skippedStepText(skipped)) };
     return this.#stop ? [] : calls;
@@ -372,22 +341,16 @@ export class DurableAttempt {
     );
   }
 
-  #deliver(entry: JournalEntry): boolean {
-    // The error may come from missing results, so no `catch` must act on it.
-    if (entry.error && this.#journal.unconfirmedPhaseOf(entry.name) > 0) {
-      const message = `step ${entry.name} failed before it had added its earlier parts again: ${entry.error.message}`;
-      this.#stop = { error: new DoNotRetry(message) };
-      return false;
-    }
+  #deliver(entry: JournalEntry): void {
     this.#seen.push(entry);
     if (isFailure(entry)) this.#seenFailures.push(entry);
     this.#journal.delivered(entry);
     this.#waits.see(entry);
     this.#limits.see(entry);
-    this.phase = Math.max(this.phase, entry.phase ?? 0);
     this.#endedUses.push(this.#open.get(entry.name)?.use);
     this.#open.get(entry.name)?.settle(entry);
-    return this.#open.delete(entry.name);
+    this.#open.delete(entry.name);
+    this.#schedule();
   }
 
   #dueAt({ name, order }: Call): number {
@@ -424,17 +387,9 @@ export class DurableAttempt {
     let entry = await tryStep(this.#context, this.abort, { ...order, name, work, tries, key, clock: this.#clock });
     const overLimit = this.#limits.book(resultBytes([entry]), call.quota);
     if (overLimit) entry = { name, error: overLimit, tries: tries + 1, isUnsaved: true };
-    if (call.phases?.replay.hasRefused || (!entry.error && this.#journal.unconfirmedPhaseOf(name) > 0)) {
-      const error = new DoNotRetry(unconfirmedStepError(name));
-      this.#stop ??= { error };
-      if (this.#journal.unconfirmedPhaseOf(name) === 0) await this.#journal.markReplay(name, 1);
-      entry = { name, error: { message: error.message }, tries: tries + 1 };
-    }
     if (tries > 0) entry.tries ??= tries;
     entry.span = spanOf(earlier, beganAt, this.#context.now());
-    if (call.phases && this.phase > 0) entry.phase = this.phase;
-    const { failedParts } = call;
-    await this.#journal.record(failedParts ? { ...entry, sawFailedParts: true, failedParts } : entry);
+    await this.#journal.record(call.sawFailedParts ? { ...entry, sawFailedParts: true } : entry);
   }
 }
 

@@ -18,7 +18,8 @@ export function durableBatches(
     const { batches } = context.parts;
     if (attempt.isInStep) {
       const ended = await batches.run(name, parts, options);
-      return ended.failed > 0 ? attempt.waitInStep(Promise.resolve(ended)) : ended;
+      if (ended.failed > 0) attempt.noteFailedParts();
+      return ended;
     }
     const count = (calls.get(name) ?? 0) + 1;
     calls.set(name, count);

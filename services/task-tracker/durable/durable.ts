@@ -18,7 +18,6 @@ import { DoNotRetry, type Outcome } from '../run/outcome.js';
 import type { RunnerContext, RunnerLog } from '../run/runner.js';
 import type { Order } from './call.js';
 import { DurableAttempt } from './durable-attempt.js';
-import { DurableParts, keepSeenFailures } from './durable-parts.js';
 import type { DurableContext, StepContext, StepSettings } from './types.js';
 import { InvalidTime, InvalidValues } from './invalid-values.js';
 import { durableBatches } from './durable-batches.js';
@@ -65,7 +64,6 @@ export function durable<Result, Leading extends unknown[] = []>(
     const result = await attempt.run(async () => completed(body(...given)));
     if (endingOf(result) === undefined && !fields?.passes_messages && attempt.entries.some(({ receives }) => receives))
       await warnOfUnread(context as JobContext);
-    keepSeenFailures(context as JobContext, attempt.entries);
     return result as Awaited<Result>;
   };
 }
@@ -135,10 +133,14 @@ function contextOf(context: RunnerContext, attempt: DurableAttempt, defaults: St
   };
   // The step of a batch has a prefix before the batch's name, so it may be longer than a name.
   const ownStep = stepWith({}, (name, orderOf) => attempt.call(name, orderOf));
-  const { addParts, waitForParts } = new DurableParts(context as JobContext, attempt, ownStep);
+  const addParts: DurableContext['addParts'] = async (parts) => {
+    // A retry could not take over such parts, and would have to repeat all steps.
+    if ((context.job as DecodedJob).isPart)
+      throw new DoNotRetry('a durable run cannot add parts if it is a shard or a part without as_job');
+    return attempt.isInStep ? context.addParts(parts) : attempt.addParts(() => context.addParts(parts));
+  };
   const runParts = durableBatches(context as JobContext, attempt, ownStep);
   Object.assign(own, {
-    waitForParts,
     addParts: (parts) => addParts(parts).catch(invalid.reject),
     runParts: (name, parts, options) => runParts(name, parts, options).catch(invalid.reject),
   } satisfies Partial<DurableContext>);

@@ -1,5 +1,6 @@
 import { messageOf } from '../../../shared/errors/lts-error.js';
 import type { RunMessage } from '../../../shared/grpc/generated/lts/v1/RunMessage.js';
+import { refuseStoredWaits } from '../parts/refused-runs.js';
 import type { JobContext } from '../run/job-context.js';
 import { JournalLog } from './journal-log.js';
 import type { JournalFields } from '../../../shared/workflow/durable/journal-records.js';
@@ -9,7 +10,7 @@ import {
   resumeJournal,
   stepKeyOf,
 } from '../../../shared/workflow/durable/resume-journal.js';
-import { isFailure, type Journal, type JournalEntry, partsWaitPrefix } from '../../../shared/workflow/journal.js';
+import type { Journal, JournalEntry } from '../../../shared/workflow/journal.js';
 import type { DecodedJob } from '../run/decoded-job.js';
 import { DoNotRetry } from '../run/outcome.js';
 
@@ -19,8 +20,6 @@ export class JournalWriter {
   readonly #journal: JournalFields;
   /** The unreached steps of earlier attempts that may be compensations. */
   readonly #required: Set<string>;
-  /** Names of the entries with which the attempt began. */
-  readonly #firstNames: ReadonlySet<string>;
   /** The ended entries that the runner has not got, oldest first. */
   readonly #undelivered: Set<JournalEntry>;
   /** Number of the first entries that the runner has not got. 0 once it does anything new. */
@@ -29,6 +28,7 @@ export class JournalWriter {
   #ready: Promise<void> | undefined;
 
   constructor(context: JobContext, stored: Journal | undefined) {
+    if (stored) refuseStoredWaits(stored);
     const run = context.instanceId;
     const isOwn = stored?.run === run;
     const fromSteps = (context.job as DecodedJob).fields.rerun?.from_steps ?? [];
@@ -40,7 +40,6 @@ export class JournalWriter {
     this.#required = resumed.required;
     if (isOwn) this.#ready = Promise.resolve();
     const { entries } = this;
-    this.#firstNames = new Set(this.#log.entries.keys());
     this.#undelivered = new Set(entries.filter(({ until }) => until === undefined));
     this.#leftToReplay = isOwn ? entries.length : 0;
   }
@@ -75,21 +74,6 @@ export class JournalWriter {
     this.#leftToReplay--;
   }
 
-  /** Returns the phase that a step must confirm, or 0. */
-  unconfirmedPhaseOf(step: string): number {
-    return this.#journal.unconfirmed?.find(([name]) => name === step)?.[1] ?? 0;
-  }
-
-  /** Stores that phase. 0 removes it. */
-  markReplay(step: string, phase: number): Promise<void> {
-    const others = this.#journal.unconfirmed?.filter(([name]) => name !== step) ?? [];
-    return this.#save({ unconfirmed: phase > 0 ? [...others, [step, phase]] : others }, `step ${step} cannot go on`);
-  }
-
-  mayChangeParts(step: string): boolean {
-    return this.#journal.mayChangeParts?.includes(step) ?? false;
-  }
-
   /** Notes for the next save that a call builds on these failures. Returns whether it is the first for any. */
   follow(seen: readonly JournalEntry[], name: string): boolean {
     const failures = seen.filter(isUnfollowedFailure);
@@ -110,15 +94,6 @@ export class JournalWriter {
     this.#log.append(entry, message);
     if (entry.until === undefined) this.#undelivered.add(entry);
     return this.#save({}, `step ${entry.name} has run, but cannot be saved`);
-  }
-
-  /** Lets the former code of the run pass over the steps that this attempt has added, unless they may be compensations. */
-  async allowRollback(): Promise<void> {
-    if (this.entries.some(isFailure)) return;
-    const isOld = ({ name }: JournalEntry): boolean => this.#firstNames.has(name) || name.startsWith(partsWaitPrefix);
-    for (const each of this.entries)
-      if (!isOld(each)) this.#log.append({ name: each.name, change: { isOptional: true } });
-    await this.#save({}, 'the run cannot go on');
   }
 
   /** Names the failure that ends the run, if the tracker needs that to refuse a retry. That would run failed parts again. */

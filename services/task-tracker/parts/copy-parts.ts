@@ -1,6 +1,6 @@
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
 import { givenFields, submissionFields } from '../../../shared/job/given-fields.js';
-import type { PartInput, RunnerContext } from '../run/runner.js';
+import type { NamedPart, RunnerContext } from '../run/runner.js';
 import { unlessNotFound } from './find-instance.js';
 import type { OwnerCalls } from './owner-calls.js';
 import type { RunParts } from './run-parts.js';
@@ -63,7 +63,7 @@ export class PartCopies {
     let isAnyRunning = false;
     let lastWait: number | undefined;
     for (const { wait, origin, ids } of this.#groups.toReversed()) {
-      if (isAnyRunning && wait !== lastWait && this.#failedWaits.has(wait)) await context.parts.wait(undefined, false);
+      if (isAnyRunning && wait !== lastWait && this.#failedWaits.has(wait)) await context.parts.wait();
       await context.parts.addCopies(copiesOf(context, ids.toReversed()), { waitNumber: wait, origin });
       lastWait = wait;
       isAnyRunning ||= this.#failedWaits.has(wait);
@@ -73,7 +73,7 @@ export class PartCopies {
   }
 }
 
-async function* copiesOf(context: CopyContext, ids: readonly string[]): AsyncIterable<PartInput> {
+async function* copiesOf(context: CopyContext, ids: readonly string[]): AsyncIterable<NamedPart> {
   for (const id of ids) {
     const job = (await readWhole(context, id))?.job;
     if (!job) throw new Error(`part ${id} of the earlier run is not kept any more`);

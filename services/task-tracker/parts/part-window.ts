@@ -3,10 +3,10 @@
  * counts the stored parts, so the limit also holds for an attempt that follows a lost worker.
  */
 import { maxParallelParts } from '../../../shared/workflow/batches.js';
-import type { PartInput } from '../run/runner.js';
+import type { NamedPart } from '../run/runner.js';
 import { isElsewhere, isGivenAsJob } from './job-part.js';
 
-type Parts = Iterable<PartInput> | AsyncIterable<PartInput>;
+type Parts = Iterable<NamedPart> | AsyncIterable<NamedPart>;
 
 export interface PartWindowDeps {
   /** Group of the run. */
@@ -28,7 +28,7 @@ export class PartWindow {
   }
 
   /** Divides the parts into turns. The caller stores all parts of a turn before it asks for the next. */
-  async *turnsOf(parts: Parts): AsyncIterable<AsyncIterable<PartInput>> {
+  async *turnsOf(parts: Parts): AsyncIterable<AsyncIterable<NamedPart>> {
     if (this.maxParallel > 0) this.#deps.requireSupport();
     const source = new Source(parts);
     try {
@@ -42,7 +42,7 @@ export class PartWindow {
     }
   }
 
-  async *#turn(source: Source, room: number): AsyncIterable<PartInput> {
+  async *#turn(source: Source, room: number): AsyncIterable<NamedPart> {
     for (let given = 0; given < room && !source.isDone; given++) {
       const { part } = source;
       if (isGivenAsJob(part)) this.#deps.requireSupport();
@@ -59,9 +59,9 @@ export class PartWindow {
 
 /** The parts of the runner, read one ahead. */
 class Source {
-  readonly #iterator: Iterator<PartInput> | AsyncIterator<PartInput>;
+  readonly #iterator: Iterator<NamedPart> | AsyncIterator<NamedPart>;
   isDone = false;
-  part: PartInput = {};
+  part: NamedPart = { name: '' };
 
   constructor(parts: Parts) {
     this.#iterator = Symbol.asyncIterator in parts ? parts[Symbol.asyncIterator]() : parts[Symbol.iterator]();
@@ -71,7 +71,7 @@ class Source {
     const next = await this.#iterator.next();
     this.isDone = next.done === true;
     // A list of promises works with `for await` too.
-    this.part = await Promise.resolve(next.value as PartInput);
+    this.part = await Promise.resolve(next.value as NamedPart);
   }
 
   /** Lets a generator release its cursor or file. */

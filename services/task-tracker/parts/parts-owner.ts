@@ -9,13 +9,8 @@ export interface PartsOwner {
   /** If it is given, a wait ends only while the tracker has this attempt as the current one. */
   attempt?: number;
   nodeGroup: string;
-  taskId: string;
   /** Whether the run is itself a part. The parts that it adds then belong to its parent. */
   isPart: boolean;
-  /** Whether the attempt goes on from a checkpoint, and earlier ones may have added parts. */
-  isResumed?: boolean;
-  /** Whether an earlier attempt may have added parts and then slept. */
-  mayHaveSlept?: boolean;
   /** An earlier run whose succeeded parts do not run again. Empty if there is none. */
   repeats: string;
   /** The outermost run, which may be this one. */
@@ -29,12 +24,8 @@ export interface PartsOwner {
   signal: AbortSignal;
   /** Whether the run has `on_worker_loss: FAIL`. */
   isAtMostOnce?: boolean;
-  /** Whether the runner may go on from the checkpoint with which it began. Once true, it stays so. */
-  mayResume?(): boolean;
-  /** The phase in the replay mark with which the attempt began, or 0. */
-  unconfirmedPhase?: number | undefined;
-  /** Stores that mark. 0 removes it. */
-  markReplay?(phase: number): Promise<void>;
+  /** Called once, before the runner adds parts. Rejects if it must not. Undefined if no parts can be stored yet. */
+  checkStoredParts?(): Promise<void> | undefined;
   /** Called when the run no longer needs its slot, with whether another worker could go on with it. */
   onWaiting(canHandOver: boolean): void;
   /** Called when its last open wait is over, so that its own code goes on. */

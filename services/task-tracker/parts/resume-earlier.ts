@@ -1,13 +1,15 @@
 import { maxRepeats } from '../../../shared/job/repeats.js';
 import { failForDeletedRun } from '../run/noted-cause.js';
 import { PartSurvey } from '../../../shared/workflow/part-survey.js';
-import { journalPrefix } from '../../../shared/workflow/journal.js';
+import { journalPrefix, readJournal } from '../../../shared/workflow/journal.js';
+import { wholeJournal } from '../../../shared/workflow/journal-chunks.js';
 import { batchOf } from '../../../shared/workflow/batches.js';
 import { DoNotRetry } from '../run/outcome.js';
 import type { RunnerContext } from '../run/runner.js';
 import { copiedPartOf, type CopyContext, PartCopies, readWhole } from './copy-parts.js';
+import { refuseStoredWaits } from './refused-runs.js';
 
-type Context = CopyContext & Pick<RunnerContext, 'log'> & { restore(checkpoint: unknown): Promise<void> };
+type Context = CopyContext & Pick<RunnerContext, 'log' | 'save'>;
 
 /**
  * Lets a retry go on from the checkpoint of a run that has added parts. The tracker withholds such a checkpoint, because
@@ -43,7 +45,18 @@ export async function resumeEarlier(
   if (obstacle && isDurable)
     throw new DoNotRetry(`the earlier run cannot be resumed: ${obstacle}; finish its work by hand`);
   if (obstacle) return context.log.warn(`the runner begins without its checkpoint, because ${obstacle}`);
+  if (survey.count > 0) await checkJournal(context, earlierId, checkpoint);
   await copies.add(context, earlierId);
-  context.parts.expectAll();
-  await context.restore(JSON.parse(checkpoint));
+  await context.save(JSON.parse(checkpoint));
+}
+
+/** Checks the journal of the earlier run, if it has one, before its failed parts run again. */
+async function checkJournal({ calls, signal }: Context, earlierId: string, checkpoint: string): Promise<void> {
+  const stored = readJournal(checkpoint);
+  if (stored === undefined) return;
+  const journal = await wholeJournal(stored, async (first, last) => {
+    const { chunks } = await calls.call(signal, 'JobService/ReadJournal', { instance_id: earlierId, first, last });
+    return chunks;
+  });
+  if (journal) refuseStoredWaits(journal);
 }

@@ -49,7 +49,6 @@ function open(answers: SubmitResult[] = [], states: string[] = [], more: Partial
     instanceId,
     fencingToken: 7,
     nodeGroup: 'g',
-    taskId: 'task',
     isPart: false,
     repeats: '',
     root: { task_id: 'task' },
@@ -60,6 +59,9 @@ function open(answers: SubmitResult[] = [], states: string[] = [], more: Partial
   };
   return { parts: new RunParts(owner, calls), calls, owner, run, sent, time, instanceId, hasWaited: () => hasWaited };
 }
+
+/** Returns parts with the names 1, 2, 3 and so on. */
+const numbered = (length: number): { name: string }[] => Array.from({ length }, (_, i) => ({ name: String(i + 1) }));
 
 const names = (sent: { name: string }[][]): string[][] => sent.map((batch) => batch.map(({ name }) => name));
 
@@ -95,22 +97,18 @@ describe('RunParts', () => {
     ]);
   });
 
-  it('names parts by their order, the same in every attempt, and those of a part after it', async () => {
+  it('adds parts under their names, and none of a list in which one has no name', async () => {
     const { parts, sent, instanceId } = open();
-    expect(await parts.add([{}, { name: 'Berlin' }, {}])).toBe(3);
-    expect(await parts.add([{}])).toBe(1);
-    expect(names(sent)).toEqual([['1', 'Berlin', '3'], ['4']]);
-    expect(sent[0]?.[0]?.parent).toBe(instanceId);
-    const inner = open([], [], { isPart: true });
-    await inner.parts.add([{}]);
-    expect(names(inner.sent)).toEqual([['task.1']]);
-    await expect(inner.parts.wait()).rejects.toThrow('a part cannot wait');
+    expect(await parts.add([{ name: 'Berlin' }])).toBe(1);
+    await expect(parts.add([...numbered(200), {} as never])).rejects.toThrow('a part has no name');
+    await expect(parts.add([{} as never].values())).rejects.toThrow('a part has no name');
+    expect(sent).toEqual([[{ name: 'Berlin', parent: instanceId }]]);
   });
 
   it('sends many parts in batches, from any source', async () => {
     const { parts, sent } = open();
     const source = async function* () {
-      for (let i = 0; i < 2_500; i++) yield await Promise.resolve({ payload: 'x' });
+      for (const part of numbered(2_500)) yield await Promise.resolve(part);
     };
     expect(await parts.add(source())).toBe(2_500);
     expect(sent.map((batch) => batch.length)).toEqual(Array.from({ length: 20 }, () => 125));
@@ -119,16 +117,16 @@ describe('RunParts', () => {
 
   it.each([0, 125, 250, 375])('fails if any call in flight is refused, after %i accepted parts', async (before) => {
     const { parts } = open([...Array.from({ length: before }, () => accepted), refused('PARENT_OVER')]);
-    await expect(parts.add(Array.from({ length: 500 }, () => ({})))).rejects.toMatchObject({ reason: 'PARENT_OVER' });
+    await expect(parts.add(numbered(500))).rejects.toMatchObject({ reason: 'PARENT_OVER' });
   });
 
   it('sends the parts of a slow source as they come, and stops reading it when the run is cancelled', async () => {
     const stop = new AbortController();
     const { parts, sent, time } = open([], [], { signal: stop.signal });
-    const source = function* (): Generator<object> {
+    const source = function* (): Generator<{ name: string }> {
       for (time.ms = 100; time.ms < 100_000; time.ms += 100) {
         if (time.ms === 500) stop.abort(new Error('cancelled'));
-        yield {};
+        yield { name: String(time.ms / 100) };
       }
     };
     await expect(parts.add(source())).rejects.toThrow('cancelled');
@@ -141,14 +139,16 @@ describe('RunParts', () => {
 
   it('sends only those again that may be accepted later', async () => {
     const { parts, sent } = open([accepted, refused('LOADING'), refused('TOO_MANY_CALLS')]);
-    await parts.add([{}, {}, {}]);
+    await parts.add(numbered(3));
     expect(names(sent)).toEqual([
       ['1', '2', '3'],
       ['2', '3'],
     ]);
-    await expect(open([refused('INSTANCE_ID_CONFLICT')]).parts.add([{}])).rejects.toThrow('a name of its own');
-    await expect(open([refused('PARENT_OVER')]).parts.add([{}])).rejects.toMatchObject({ reason: 'PARENT_OVER' });
-    await expect(open().parts.add([{ payload: 5 as never }])).rejects.toThrow('payload is 5');
+    await expect(open([refused('INSTANCE_ID_CONFLICT')]).parts.add(numbered(1))).rejects.toThrow('a name of its own');
+    await expect(open([refused('PARENT_OVER')]).parts.add(numbered(1))).rejects.toMatchObject({
+      reason: 'PARENT_OVER',
+    });
+    await expect(open().parts.add([{ name: 'a', payload: 5 as never }])).rejects.toThrow('payload is 5');
   });
 
   it('counts what did not succeed, and reads the results', async () => {
@@ -194,17 +194,17 @@ describe('RunParts', () => {
   it('waits for a run that returns without waiting, which fails with its parts', async () => {
     expect(open().parts.finish('done')).toBeUndefined();
     const good = open([], ['INSTANCE_STATE_SUCCEEDED']);
-    await good.parts.add([{}]);
+    await good.parts.add(numbered(1));
     expect(await good.parts.finish('done')).toBe('done');
     expect(good.parts.finish('done')).toBeUndefined();
     const hasty = open([], ['INSTANCE_STATE_LOST']);
-    void hasty.parts.add([{}]);
+    void hasty.parts.add(numbered(1));
     expect(await hasty.parts.finish('done')).toEqual(Outcome.failed('1 part did not succeed'));
     const refusing = open([refused('INVALID_ARGUMENT')]);
-    void refusing.parts.add([{}]);
+    void refusing.parts.add(numbered(1));
     await expect(refusing.parts.finish('done')).rejects.toThrow('part 1 was refused');
     const bad = open([], ['INSTANCE_STATE_LOST']);
-    await bad.parts.add([{}]);
+    await bad.parts.add(numbered(1));
     expect(await bad.parts.finish('done')).toEqual(Outcome.failed('1 part did not succeed'));
   });
 });

@@ -1,4 +1,3 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { EndCause } from '../../../shared/job/ends/end-cause.js';
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
@@ -7,14 +6,12 @@ import type { ListInstancesRequest } from '../../../shared/grpc/generated/lts/v1
 import type { ListInstancesResponse__Output } from '../../../shared/grpc/generated/lts/v1/ListInstancesResponse.js';
 import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { checkJob } from '../../../shared/job/check-job.js';
-import { lastWaitNumber } from '../../../shared/job/repeats.js';
 import { isTruncated, truncationOf } from '../../../shared/text/truncated.js';
 import { traceFields } from '../../../shared/trace/trace-context.js';
-import { batchOf, originOfBatch } from '../../../shared/workflow/batches.js';
+import { batchOf, namedOrigin, originOfBatch } from '../../../shared/workflow/batches.js';
 import { rootForJobs } from '../../../shared/workflow/passed-root.js';
-import { DoNotRetry, Outcome } from '../run/outcome.js';
-import { succeedsOrSleeps } from '../run/settle.js';
-import type { EndedParts, PartInput, PartResult } from '../run/runner.js';
+import { Outcome } from '../run/outcome.js';
+import type { EndedParts, NamedPart, PartResult } from '../run/runner.js';
 import { requireCurrent, requireStored } from './confirm-wait.js';
 import { unlessNotFound } from './find-instance.js';
 import { isGivenAsJob } from './job-part.js';
@@ -24,11 +21,8 @@ import type { OwnerCalls } from './owner-calls.js';
 import { checkPartNames, PartEncoder, type PartPlace } from './part-encoder.js';
 import type { PartWindow } from './part-window.js';
 import type { PartsOwner } from './parts-owner.js';
-import { ReplayedWaits } from './frozen-wait/replayed-waits.js';
 import { sendAll } from './send-all.js';
 import type { Part } from './send-parts.js';
-import { readStoredParts } from './frozen-wait/stored-parts.js';
-import { warnIfFromBeforeSleep } from './before-sleep.js';
 import { Batches } from './batches.js';
 import { numberForm } from '../../../shared/workflow/part-id.js';
 
@@ -37,17 +31,16 @@ const resultsPerPage = 100;
 /** Maximum pause between two listings of the unfinished parts, while they need polling. */
 export const busyPauseMs = 1_000;
 
+/** Number of the wait for the shards. It follows the batches of the hook `before`, however many that has. */
+const shardsWaitNumber = 1_000_000;
+
 export const liveStates: InstanceState[] = [
   'INSTANCE_STATE_WAITING',
   'INSTANCE_STATE_READY',
   'INSTANCE_STATE_EXECUTING',
   'INSTANCE_STATE_CANCELLING',
 ];
-export const failedStates: InstanceState[] = [
-  'INSTANCE_STATE_FAILED',
-  'INSTANCE_STATE_LOST',
-  'INSTANCE_STATE_CANCELLED',
-];
+const failedStates: InstanceState[] = ['INSTANCE_STATE_FAILED', 'INSTANCE_STATE_LOST', 'INSTANCE_STATE_CANCELLED'];
 
 /** A step of a workflow, as a job with its name as task_id. */
 export interface NewStep {
@@ -71,22 +64,15 @@ export interface WaitHooks {
  * one: a later attempt of the same run adds them all again, and only those run that have not run before.
  */
 export class RunParts {
-  /** Whether the runner has durable steps. */
-  isDurable = false;
   readonly #owner: PartsOwner;
   readonly #calls: OwnerCalls;
   readonly #encoder: PartEncoder;
-  /** Set if the run may have parts from before the call of its runner. */
-  #replay: ReplayedWaits | undefined;
   #batches: Batches | undefined;
   #hasAdded = false;
+  #storedCheck: Promise<void> | undefined;
   /** Whether the runner has returned before the end of a batch, which only its code can wait for. */
   #hasLeftBatch = false;
   #openWaits = 0;
-  /** Whether the run has begun with all parts of the run that it repeats, so that each wait owes all of them. */
-  #hasAllEarlier = false;
-  /** Sets the count of the encoder before the next parts. */
-  #recount: (() => Promise<void>) | undefined;
   /** Calls that are not answered yet. */
   readonly #adding = new Set<Promise<number>>();
   /** Number of calls that have added parts. */
@@ -95,7 +81,7 @@ export class RunParts {
   #unstored = 0;
   /** The calls that the last finished wait has covered, and the failures that it has reported. */
   #waited = { adds: 0, failures: 0 };
-  /** Ids of the parts 100, 200 and so on, from which results are listed. */
+  /** Ids of the shards 100, 200 and so on, from which results are listed. */
   readonly #cursors: string[] = [];
   /** Id of the part whose storing was confirmed last. */
   #newestId: string | undefined;
@@ -104,55 +90,49 @@ export class RunParts {
     this.#owner = owner;
     this.#calls = calls;
     this.#encoder = new PartEncoder(owner);
-    if ((owner.attempt ?? 1) > 1 && !owner.isPart) this.#beginReplay();
   }
 
-  #beginReplay(): void {
-    this.#replay = new ReplayedWaits(this.#owner, () =>
-      readStoredParts(this.#calls, this.#owner, this.list([], { withJobs: true })),
-    );
+  /** `addParts` of a runner. */
+  addForRunner(parts: Iterable<NamedPart> | AsyncIterable<NamedPart>): Promise<number> {
+    return this.add(parts, undefined, this.#checkStored());
   }
 
-  /** @param replay that of the durable step that adds the parts, if one does */
+  /** @param ready no part is sent before it resolves */
   add(
-    parts: Iterable<PartInput> | AsyncIterable<PartInput>,
+    parts: Iterable<NamedPart> | AsyncIterable<NamedPart>,
     place?: PartPlace,
-    replay = this.#replay,
+    ready?: Promise<void>,
   ): Promise<number> {
-    if (!this.#hasAdded) this.#owner.onFirstAdd?.();
-    this.#hasAdded = true;
+    this.#noteAdding();
     this.#adds++;
     this.#unstored++;
-    let numberedId = '';
     const onStored = (name: string, id: string): void => {
       this.#newestId = id;
-      this.#replay?.added.add(name);
-      replay?.added.add(name);
-      if (name === this.#encoder.firstNumbered) numberedId = id;
       const page = Number(name) / resultsPerPage;
       if (!this.#encoder.hasNames && Number.isInteger(page) && page > 0) this.#cursors[page - 1] = id;
     };
-    const partOf = (input: PartInput): Part => {
-      const part = this.#encoder.encode(input, this.isDurable, place);
-      replay?.checkPart(part, input.name !== undefined);
-      return part;
-    };
+    const at = place ?? { waitNumber: this.#encoder.waitNumber, origin: namedOrigin };
     const send = async (): Promise<number> => {
       checkPartNames(parts);
-      if (Array.isArray(parts)) replay?.previewParts(parts as PartInput[]);
-      return sendAll(this.#calls, this.#owner, parts, partOf, onStored);
+      return sendAll(this.#calls, this.#owner, parts, (part) => this.#encoder.encode(part, at), onStored);
     };
-    const preparing = [this.#recount?.(), replay?.prepare()].filter((promise) => promise !== undefined);
-    const adding: Promise<number> = (preparing.length > 0 ? Promise.all(preparing).then(send) : send())
-      .then(async (count) => {
-        if (numberedId && this.#owner.mayHaveSlept) await warnIfFromBeforeSleep(this.#calls, this.#owner, numberedId);
-        await replay?.storeMark();
+    const adding: Promise<number> = (ready ? ready.then(send) : send())
+      .then((count) => {
         this.#unstored--;
         return count;
       })
       .finally(() => this.#adding.delete(adding));
     this.#adding.add(adding);
     return adding;
+  }
+
+  #noteAdding(): void {
+    if (!this.#hasAdded) this.#owner.onFirstAdd?.();
+    this.#hasAdded = true;
+  }
+
+  #checkStored(): Promise<void> | undefined {
+    return (this.#storedCheck ??= this.#owner.checkStoredParts?.());
   }
 
   get batches(): Batches {
@@ -162,18 +142,16 @@ export class RunParts {
   /** @param onJoined called for each part that was stored without a batch */
   async addToBatch(
     batch: string,
-    parts: Iterable<PartInput> | AsyncIterable<PartInput>,
+    parts: Iterable<NamedPart> | AsyncIterable<NamedPart>,
     window: PartWindow,
     onJoined: (id: string) => void,
   ): Promise<void> {
-    if (!this.#hasAdded) this.#owner.onFirstAdd?.();
-    this.#hasAdded = true;
+    this.#noteAdding();
     const place = { waitNumber: this.#encoder.waitNumber++, origin: originOfBatch(batch) };
-    const partOf = (part: PartInput): Part => {
-      if (!part.name) throw new DoNotRetry(`a part of batch ${batch} has no name; build one from your own ids`);
-      return isGivenAsJob(part) ? this.#encoder.encodeJobPart(part, place) : this.#encoder.encode(part, false, place);
-    };
+    const partOf = (part: NamedPart): Part =>
+      isGivenAsJob(part) ? this.#encoder.encodeJobPart(part, place) : this.#encoder.encode(part, place);
     checkPartNames(parts);
+    await this.#checkStored();
     for await (const turn of window.turnsOf(parts))
       await sendAll(this.#calls, this.#owner, turn, partOf, (_name, id) => (this.#newestId = id), onJoined);
   }
@@ -195,45 +173,11 @@ export class RunParts {
     return batchOf(job?.parent) !== undefined || this.#batches?.joined.has(id) === true;
   }
 
-  /** Adds parts of an earlier run before the runner begins. They do not shift the numbers of its own. */
-  async addCopies(parts: AsyncIterable<PartInput>, place: PartPlace): Promise<void> {
+  /** Adds parts of an earlier run before the runner begins. */
+  async addCopies(parts: AsyncIterable<NamedPart>, place: PartPlace): Promise<void> {
     // The runner has not seen the failures of a wait between copies.
     this.#waited.failures = 0;
     await this.add(parts, place);
-    Object.assign(this.#encoder, { count: 0, waitNumber: 1 });
-    this.#beginReplay();
-  }
-
-  /** The wait number of further parts. */
-  get waitNumber(): number {
-    return this.#encoder.waitNumber;
-  }
-
-  /** Names of the parts that the runner has added in this attempt. Undefined unless it replays. */
-  get addedNames(): ReadonlySet<string> | undefined {
-    return this.#replay?.added;
-  }
-
-  /** Throws if the run must not save a checkpoint now. */
-  checkSave(): void {
-    this.#replay?.checkSave();
-  }
-
-  /** Lets each wait fail without any half-done part of the earlier run, wherever that run has added it. */
-  expectAll(): void {
-    this.#hasAllEarlier = true;
-  }
-
-  /**
-   * Makes the numbers of further waits and parts independent of the code that this attempt has run or skipped.
-   *
-   * @param countParts is called only if parts are added
-   */
-  continueAt(waitNumber: number, countParts: () => Promise<number>): void {
-    this.#encoder.waitNumber = waitNumber;
-    if (this.#replay) this.#replay.firstWait = waitNumber;
-    let counted: Promise<void> | undefined;
-    this.#recount = () => (counted ??= countParts().then((count) => void (this.#encoder.count = count)));
   }
 
   /** Counts the parts of earlier attempts as added by this one. */
@@ -242,7 +186,7 @@ export class RunParts {
     this.#waited.failures = seenFailures;
   }
 
-  /** Number of failed parts that a wait has reported to the runner. */
+  /** Number of failed parts that a wait has reported to the hook `after`. */
   get seenFailures(): number {
     return this.#waited.failures;
   }
@@ -279,45 +223,40 @@ export class RunParts {
   }
 
   /**
-   * Waits until all parts have ended, also those that are still being added.
+   * Waits until all parts have ended, also those that are still being added. Reports those outside of batches.
    *
-   * @param hooks given if the worker itself waits, and not the code of a runner
-   * @param isBeforeCode whether code of the runner follows
+   * @param isBeforeHook whether the hook `after` follows
    */
-  async wait(hooks?: WaitHooks, isBeforeCode = hooks === undefined): Promise<EndedParts> {
-    if (this.#owner.isPart)
-      throw new LtsError(
-        'INVALID_ARGUMENT',
-        'a part cannot wait for parts; the run that it belongs to waits for all of them',
-      );
-    this.needsNoSlot(hooks !== undefined || !this.#owner.isAtMostOnce);
+  async wait(hooks: WaitHooks = {}, isBeforeHook = false): Promise<EndedParts> {
+    this.needsNoSlot();
     const adds = this.#adds;
-    const { waitNumber } = this.#encoder;
     this.#openWaits++;
     try {
       await Promise.all(this.#adding);
-      if (isBeforeCode && !this.isDurable && waitNumber === this.#encoder.waitNumber) this.#encoder.waitNumber++;
-      await this.#untilEnded(hooks?.poll);
+      await this.#untilEnded(hooks.poll);
     } finally {
       if (--this.#openWaits === 0) this.#owner.onWaited?.();
     }
-    // The journal of a durable run knows what each wait has reported.
-    const later = isBeforeCode && !this.isDurable ? await this.#replay?.laterThan(waitNumber) : undefined;
-    const counts: WaitHooks['counts'] = later?.size
-      ? (part) => !later.has(part.job?.task_id ?? '') && (hooks?.counts?.(part) ?? true)
-      : hooks?.counts;
-    const isReported = (part: Instance__Output): boolean => hooks === undefined || !this.isInBatch(part);
+    const later = isBeforeHook ? await this.#beginHook() : new Set<string>();
+    const counts: WaitHooks['counts'] =
+      later.size > 0 ? (part) => !later.has(part.instance_id) && (hooks.counts?.(part) ?? true) : hooks.counts;
     let failures = 0;
-    for await (const part of this.list(failedStates))
-      if (later?.has(part.job?.task_id ?? '')) await this.#replay?.onUsed();
-      else if (isReported(part) && (counts?.(part) ?? true)) failures++;
+    for await (const part of this.list(failedStates)) if (!this.isInBatch(part) && (counts?.(part) ?? true)) failures++;
     await requireStored(this.#calls, this.#owner, this.#newestId);
-    // Any retry of a durable run has begun with all earlier parts.
-    const endedWait = this.#hasAllEarlier || this.isDurable ? lastWaitNumber : waitNumber;
-    await requireCurrent(this.#calls, this.#owner, isBeforeCode ? endedWait : 0);
+    await requireCurrent(this.#calls, this.#owner, isBeforeHook ? shardsWaitNumber : 0);
     // The later parts count as added since this wait.
-    this.#waited = { adds: later?.size ? adds - 1 : adds, failures };
-    return { failed: failures, results: () => this.#results(counts, isReported) };
+    this.#waited = { adds: later.size > 0 ? adds - 1 : adds, failures };
+    return { failed: failures, results: () => this.#results(counts) };
+  }
+
+  /** Numbers further parts as those of the hook `after`. Returns the ids of those that it has added in earlier attempts. */
+  async #beginHook(): Promise<ReadonlySet<string>> {
+    this.#encoder.waitNumber = shardsWaitNumber + 1;
+    const ids = new Set<string>();
+    if ((this.#owner.attempt ?? 1) > 1)
+      for await (const { instance_id: id, job } of this.list([], { withJobs: true }))
+        if ((job?.parent?.wait_number ?? 0) > shardsWaitNumber) ids.add(id);
+    return ids;
   }
 
   /**
@@ -355,11 +294,9 @@ export class RunParts {
       );
     }
     if (this.#adding.size > 0) return Promise.all(this.#adding).then(() => this.finish(returned) ?? returned);
-    const refusal = this.#replay && succeedsOrSleeps(returned) ? this.#replay.refusalOfEnd() : undefined;
-    if (refusal) return Promise.resolve(Outcome.failed(refusal));
     const { adds, failures: seen } = this.#waited;
     if (this.#adds === adds || this.#owner.isPart) return undefined;
-    return this.wait({}).then(({ failed }) => unlessFailed(returned, failed - seen));
+    return this.wait().then(({ failed }) => unlessFailed(returned, failed - seen));
   }
 
   #page(request: ListInstancesRequest): Promise<ListInstancesResponse__Output> {
@@ -377,20 +314,18 @@ export class RunParts {
     return false;
   }
 
-  async *#results(
-    counts: WaitHooks['counts'],
-    isReported: (part: Instance__Output) => boolean,
-  ): AsyncIterable<PartResult> {
-    await this.#replay?.onUsed();
+  async *#results(counts: WaitHooks['counts']): AsyncIterable<PartResult> {
     const { nodeGroup, instanceId: parent } = this.#owner;
     const request: ListInstancesRequest = { node_group: nodeGroup, parent, page_size: resultsPerPage };
-    // Numbered parts are listed in the order of adding, whichever was stored first. Parts with other names, such as
-    // those of parts, come first.
+    // Shards are listed by their index, whichever was stored first. Parts with other names come first.
     const [first] = (await this.#page({ ...request, page_size: 1 })).instances;
-    request.by_arrival = this.#encoder.hasNames || this.isDurable || !numberForm.test(first?.job?.task_id ?? '0');
+    request.by_arrival = this.#encoder.hasNames || !numberForm.test(first?.job?.task_id ?? '0');
     const read: ReadPage = async (token) => {
       const { instances, next_page_token: next } = await this.#page({ ...request, page_token: token });
-      return { results: instances.filter((part) => isReported(part) && (counts?.(part) ?? true)).map(toResult), next };
+      return {
+        results: instances.filter((part) => !this.isInBatch(part) && (counts?.(part) ?? true)).map(toResult),
+        next,
+      };
     };
     // A part that does not count cannot mark the end of a page.
     const cursors = request.by_arrival || counts !== undefined ? [] : this.#cursors.filter(Boolean);

@@ -18,13 +18,11 @@ export class Checkpoints {
   #sequence = 0;
   #value: string | undefined;
   #mark = '';
-  #replayMark: string;
   /** The newest call, and whether it has not been sent yet. */
   #last: Promise<void> = Promise.resolve();
   #isQueued = false;
 
-  constructor(attempt: AttemptName, calls: Pick<OwnerCalls, 'call'>, replayMark = '') {
-    this.#replayMark = replayMark;
+  constructor(attempt: AttemptName, calls: Pick<OwnerCalls, 'call'>) {
     this.#attempt = attempt;
     this.send = (signal, next) => calls.call(signal, 'JobService/SaveCheckpoint', next());
   }
@@ -46,12 +44,6 @@ export class Checkpoints {
     this.#value ??= first;
     this.#mark = text;
     return this.#queue();
-  }
-
-  /** Like `mark`, for the replay mark. A value that leaves no room for it is refused. */
-  markReplay(text: string, first: string): Promise<void> {
-    this.#replayMark = text;
-    return this.mark(this.#mark, first);
   }
 
   #queue(): Promise<void> {
@@ -81,7 +73,7 @@ export class Checkpoints {
 
   async #send(): Promise<void> {
     this.#isQueued = false;
-    const own = (this.#value ?? '') + this.#replayMark;
+    const own = this.#value ?? '';
     const value = Buffer.byteLength(own) + this.#mark.length > maxStateBytes ? own : own + this.#mark;
     await this.send(this.#closed.signal, () => ({ ...this.#attempt, sequence: ++this.#sequence, value }));
   }

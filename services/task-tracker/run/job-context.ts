@@ -2,13 +2,13 @@ import type { RootRun__Output } from '../../../shared/grpc/generated/lts/v1/Root
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Mastership } from '../../../shared/master/master-lease.js';
 import { type FixedPeriod, fixedPeriodOf } from '../../../shared/calendar/data-period.js';
-import { replayMarkText } from '../../../shared/workflow/replay-mark.js';
 import { type HookMark, hookMarkText } from '../../../shared/shards/hook-mark.js';
 import { capText } from '../../../shared/text/cap-text.js';
 import { truncatedKindOf } from '../../../shared/text/truncated.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { TraceContext } from '../../../shared/trace/trace-context.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
+import { refuseUnnamedParts } from '../parts/refused-runs.js';
 import { RunParts } from '../parts/run-parts.js';
 import type { ReportBuffer } from '../report/report-buffer.js';
 import { Checkpoints, type SendCheckpoint } from './checkpoints.js';
@@ -36,16 +36,11 @@ export class JobContext implements RunnerContext {
   readonly #deps: JobContextDeps;
   /** The parsed checkpoint, until the next save. */
   #checkpoint: { value: unknown } | undefined;
-  /** The checkpoint with which the runner began. */
-  #firstCheckpoint: string | undefined;
-  #mayResume = false;
-  #hasSaved = false;
   #acceptsTruncated = false;
 
   constructor(run: Run, deps: JobContextDeps) {
     this.#run = run;
     this.#deps = deps;
-    this.#firstCheckpoint = run.facts.state?.checkpoint;
   }
 
   /** Called by a typed runner whose type declares retries. */
@@ -138,26 +133,11 @@ export class JobContext implements RunnerContext {
   }
 
   get addParts(): RunnerContext['addParts'] {
-    return (parts) => this.parts.add(parts);
-  }
-
-  get waitForParts(): RunnerContext['waitForParts'] {
-    return () => this.parts.wait();
-  }
-
-  get #checkpointText(): string | undefined {
-    return this.#run.checkpoints?.text ?? this.#run.facts.state?.checkpoint;
-  }
-
-  /** Only a runner that has saved its first checkpoint again, without reading it, has shown that it starts over. */
-  #checkResume(): boolean {
-    const startsOver = this.#hasSaved && this.#checkpointText === this.#firstCheckpoint;
-    return (this.#mayResume ||= Boolean(this.#firstCheckpoint) && !startsOver);
+    return (parts) => this.parts.addForRunner(parts);
   }
 
   get checkpoint(): unknown {
-    const text = this.#checkpointText;
-    this.#mayResume ||= Boolean(text) && !this.#hasSaved;
+    const text = this.#run.checkpoints?.text ?? this.#run.facts.state?.checkpoint;
     return (this.#checkpoint ??= { value: text ? JSON.parse(text) : undefined }).value;
   }
 
@@ -177,21 +157,11 @@ export class JobContext implements RunnerContext {
 
   get save(): RunnerContext['save'] {
     return (value) => {
-      const checkpoints = this.#checkpoints();
-      this.#run.parts?.checkSave();
-      const saved = checkpoints.save(value);
-      this.#hasSaved = true;
+      const saved = this.#checkpoints().save(value);
       // A runner that changes the checkpoint in place keeps its object.
       if (value !== this.#checkpoint?.value) this.#checkpoint = undefined;
       return saved;
     };
-  }
-
-  /** Saves the checkpoint of an earlier run, with which the runner begins. */
-  async restore(value: unknown): Promise<void> {
-    await this.save(value);
-    this.#firstCheckpoint = this.#checkpointText;
-    this.#hasSaved = false;
   }
 
   sendCheckpointsWith(send: SendCheckpoint): void {
@@ -214,7 +184,7 @@ export class JobContext implements RunnerContext {
     if (calls === undefined)
       throw new LtsError('UNSUPPORTED', 'a runner with thread: true cannot save a checkpoint; leave thread out');
     const attempt = { instance_id: this.instanceId, node_group: run.job.nodeGroup, fencing_token: this.fencingToken };
-    run.checkpoints ??= new Checkpoints(attempt, calls, replayMarkText(run.facts.unconfirmedPhase ?? 0));
+    run.checkpoints ??= new Checkpoints(attempt, calls);
     if (run.endedAt !== 0 || run.aborted === 'lost') run.checkpoints.close();
     return run.checkpoints;
   }
@@ -274,8 +244,9 @@ export class JobContext implements RunnerContext {
     if (calls === undefined)
       throw new LtsError('UNSUPPORTED', 'a runner with thread: true cannot add parts; leave thread out');
     const run = this.#run;
-    const { handle, instanceId, fencingToken, state, hasParts = false } = run.facts;
-    const { nodeGroup, taskId, isPart, repeats } = run.job;
+    const { handle, instanceId, fencingToken, hasParts = false } = run.facts;
+    const { nodeGroup, isPart, repeats } = run.job;
+    const mayHaveAdded = hasParts || (isPart && this.attempt > 1);
     const onWaiting = (canHandOver: boolean): void => reportBuffer.waits(handle, canHandOver);
     const { root, signal, log } = this;
     return (run.parts ??= new RunParts(
@@ -284,20 +255,15 @@ export class JobContext implements RunnerContext {
         fencingToken,
         attempt: this.attempt,
         nodeGroup,
-        taskId,
         isPart,
         isAtMostOnce: run.job.fields.on_worker_loss === 'ON_WORKER_LOSS_FAIL',
-        isResumed: Boolean(state?.checkpoint) && (hasParts || isPart),
-        mayHaveSlept: this.attempt > 1 && (hasParts || isPart),
         repeats,
         root,
         limitKey: run.job.limitKey,
         period: this.fixedPeriod,
         trace: run.trace,
         signal,
-        mayResume: () => this.#checkResume(),
-        unconfirmedPhase: run.facts.unconfirmedPhase,
-        markReplay: (phase) => this.#checkpoints().markReplay(replayMarkText(phase), state?.checkpoint ?? ''),
+        checkStoredParts: () => (mayHaveAdded || repeats ? refuseUnnamedParts(this, mayHaveAdded) : undefined),
         onWaiting,
         onWaited: () => reportBuffer.hasWaited(handle),
         onFirstAdd: () => reportBuffer.addsParts(handle),

@@ -3,6 +3,7 @@ import { truncatedKindOf, truncationOf } from '../../../shared/text/truncated.js
 import type { Clock } from '../../../shared/time/clock.js';
 import type { Tracer } from '../../../shared/trace/open-telemetry.js';
 import type { OwnerCalls } from '../parts/owner-calls.js';
+import { storedWaitError } from '../parts/refused-runs.js';
 import { resumeEarlier } from '../parts/resume-earlier.js';
 import { runShards } from '../shards/run-shards.js';
 import type { ReportBuffer } from '../report/report-buffer.js';
@@ -72,6 +73,7 @@ export function runJob(run: Run, deps: RunJobDeps): void {
 
 function callRunner(run: Run, context: JobContext, perform: Perform, { runners, calls }: RunJobDeps): unknown {
   const { toShard, repeats, isPart, type } = run.job;
+  if (run.facts.hasReplayMark) throw storedWaitError();
   if (run.facts.keptEnding !== undefined) return resumeEnding(context, run.facts.keptEnding);
   const { hasParts, state } = run.facts;
   if (toShard !== undefined) {

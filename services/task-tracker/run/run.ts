@@ -44,8 +44,8 @@ export interface TaskFacts {
   state?: RunState__Output | undefined;
   /** The mark that was stored behind the checkpoint. */
   hookMark?: HookMark | undefined;
-  /** The phase in the stored replay mark, or 0. */
-  unconfirmedPhase?: number;
+  /** Whether the checkpoint has the replay mark of a `waitForParts`. */
+  hasReplayMark?: boolean;
   /** In a runner's own thread: the trace context that the attempt has on the main thread. */
   trace?: TraceContext | undefined;
 }

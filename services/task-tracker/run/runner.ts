@@ -58,23 +58,17 @@ export interface RunnerLog {
 }
 
 interface PartMembers extends CommonFields {
-  /**
-   * Name of the part, unique within the run. Adding the same name again reuses the first part. Default: 1, 2, 3, … in
-   * the order of adding.
-   */
-  name?: string;
+  /** Name of the part, unique within the run. Adding the same name again reuses the first part. */
+  name: string;
   /** Earliest start: milliseconds since 1970 UTC, or a Date. */
   trigger_time?: number | Date;
 }
 
 /** A part to add: a job in the same group, without the fields that it inherits from its run. */
-export type NewPart = OrUndefined<PartMembers>;
+export type NewPart = OrUndefined<PartMembers> & { name: string };
 
-/** A part as `addParts` takes it: it may have `payload_json`, and durations such as "30s". */
-export type PartInput = AsInput<NewPart>;
-
-/** A part as `runParts` takes it. */
-export type NamedPart = PartInput & { name: string };
+/** A part as `runParts` and `addParts` take it: it may have `payload_json`, and durations such as "30s". */
+export type NamedPart = AsInput<NewPart>;
 
 /**
  * A part that is a job of its own, as `part` of a job type makes it. It runs in its `node_group` under its `limit_key`,
@@ -99,7 +93,7 @@ export interface PartResult {
   truncated: boolean;
 }
 
-/** The parts of a batch or a run, after all of them have ended. */
+/** The parts of a batch or the shards of a run, after all of them have ended. */
 export interface EndedParts {
   /** Number of parts that did not succeed. */
   failed: number;
@@ -178,16 +172,10 @@ export interface RunnerContext {
     options?: BatchOptions,
   ) => Promise<EndedParts>;
   /**
-   * Adds parts: jobs in this group that run on any of its workers. Resolves with their number when they are stored. A
-   * later attempt that adds them again reuses the existing ones. Not available with `thread: true`.
+   * Fans out from a shard or a part without `as_job`, which cannot call `runParts`. The parts belong to the run around it,
+   * which waits for them. Resolves with their number when they are stored. Not available with `thread: true`.
    */
-  readonly addParts: (parts: Iterable<PartInput> | AsyncIterable<PartInput>) => Promise<number>;
-  /**
-   * Waits until all parts of the run have ended, including those that parts have added. The run occupies no slot
-   * meanwhile. If a runner returns without waiting, its run still ends with the last part, and fails if a part did not
-   * succeed.
-   */
-  readonly waitForParts: () => Promise<EndedParts>;
+  readonly addParts: (parts: Iterable<NamedPart> | AsyncIterable<NamedPart>) => Promise<number>;
   /** The last value that this run has saved, in this attempt or an earlier one. Undefined if there is none. */
   readonly checkpoint: unknown;
   /**

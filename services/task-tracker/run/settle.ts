@@ -59,13 +59,6 @@ export function endingOf(value: unknown): Outcome | Error | undefined {
   return slip === undefined ? undefined : Outcome.failed(slip);
 }
 
-/** Whether the run goes on from this result, and not from a failure. */
-export function succeedsOrSleeps(value: unknown): boolean {
-  const ending = endingOf(value);
-  if (ending instanceof Outcome) return ending.outcome === 'ATTEMPT_OUTCOME_SLEEPS';
-  return ending === undefined || ending instanceof Postpone;
-}
-
 /** Returns the error of a plain result that hides a sleep or a failure. `text` is its message. */
 function passedOver(text: string, value: unknown): string | undefined {
   if (!text.includes('"ATTEMPT_OUTCOME_') && !text.includes('"Postpone"')) return undefined;

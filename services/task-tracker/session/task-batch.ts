@@ -1,6 +1,6 @@
 import type { RunState__Output } from '../../../shared/grpc/generated/lts/v1/RunState.js';
 import { fencesPerEpoch } from '../../../shared/partition.js';
-import { unconfirmedPhaseIn, withoutMarks } from '../../../shared/workflow/replay-mark.js';
+import { hasReplayMark, withoutMarks } from '../../../shared/workflow/replay-mark.js';
 import { hookMarkIn } from '../../../shared/shards/hook-mark.js';
 import type { RawTask } from './work-session.js';
 import type { TaskFacts } from '../run/run.js';
@@ -119,7 +119,7 @@ export function readTasks(batch: TaskBatch, take: (facts: TaskFacts, job: Buffer
     if (state !== undefined) {
       facts.state = { ...state, checkpoint: withoutMarks(state.checkpoint) };
       facts.hookMark = hookMarkIn(state.checkpoint);
-      facts.unconfirmedPhase = unconfirmedPhaseIn(state.checkpoint);
+      if (hasReplayMark(state.checkpoint)) facts.hasReplayMark = true;
     }
     if (batch.keptEndings !== undefined) facts.keptEnding = batch.keptEndings.get(facts.handle);
     if (batch.adopted?.has(facts.handle)) facts.isAdopted = true;

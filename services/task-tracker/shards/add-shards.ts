@@ -25,7 +25,7 @@ export async function addInTurns(
   const { parts, calls, attempt } = context;
   const stored = new Set<string>();
   if (attempt > 1) for await (const part of parts.list([])) stored.add(nameOf(part));
-  const pending = added.filter(({ name = '' }) => !stored.has(name));
+  const pending = added.filter(({ name }) => !stored.has(name));
   const watch = new NewsWatch(calls, context);
   try {
     for (;;) {

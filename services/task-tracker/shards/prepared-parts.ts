@@ -29,11 +29,7 @@ export async function takeOverPrepared(context: CopyContext, earlierId: string):
   const copies = new PartCopies();
   for (const part of copied.toReversed()) copies.take({ ...part, addedBy: '' });
   await copies.add(context, earlierId);
-  await context.parts.wait({});
-}
-
-export async function countPrepared(context: CopyContext, runId: string): Promise<number> {
-  return (await listParts(context, runId)).filter(({ isPrepared }) => isPrepared).length;
+  await context.parts.wait();
 }
 
 /** Lists all parts of a run, newest first. */

@@ -20,13 +20,11 @@ import type { RunParts, WaitHooks } from '../parts/run-parts.js';
 import { completed } from '../run/lazy-result.js';
 import { endingOf } from '../run/settle.js';
 import { customNodes } from './custom-allocation.js';
-import { countPrepared, takeOverPrepared } from './prepared-parts.js';
+import { takeOverPrepared } from './prepared-parts.js';
 import { fittingWorkers, previousNodes } from './shard-nodes.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 
 const awayText = 'not run, because the worker is away or may not run the job';
-/** Number of the wait for the shards. It follows those of `before`, however many that has. */
-const shardsWaitNumber = 1_000_000;
 
 /** Runs a job with shards: adds them as parts, and ends with one result for all of them. */
 export async function runShards(context: ShardedContext, job: Job__Output, steps: ShardSteps): Promise<unknown> {
@@ -65,14 +63,9 @@ export async function runShards(context: ShardedContext, job: Job__Output, steps
   const newParts = added.map((shard) => partOf(job, shard));
   const { max_parallel: maxParallel } = sharding;
   const names = new Set(shards.map(({ index }) => String(index)));
-  // Unnamed parts of `after` must have the same numbers in each attempt. A broadcast may lack shards of absent workers.
-  const countEarlierParts = async (): Promise<number> =>
-    (sharding.broadcast ? (shards[0]?.count ?? 0) : shards.length) +
-    (steps.before ? await countPrepared(context, context.instanceId) : 0);
   const wait = async (): Promise<EndedParts> => {
     if (maxParallel === 0) await parts.add(newParts);
     else await addInTurns(context, { added: newParts, names, maxParallel }, hooks.poll);
-    parts.continueAt(shardsWaitNumber, countEarlierParts);
     return parts.wait(hooks, steps.after !== undefined);
   };
   if (steps.after !== undefined && shards.length > 0)

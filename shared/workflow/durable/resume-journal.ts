@@ -57,7 +57,7 @@ export function resumeJournal(
     (each) => each.signals === undefined && stateOfEntry(each) === 'SUCCEEDED' && !each.isOptional,
   );
   return {
-    fields: { key: stored.key, run, ...replayFieldsOf(stored, isOwn, reopened) },
+    fields: { key: stored.key, run },
     changes,
     required: new Set(done.flatMap(({ name }) => (requiresAll || handlers.has(name) ? name : []))),
   };
@@ -75,22 +75,8 @@ function changesForRetry({ entries }: Journal, reopened: readonly string[]): Jou
     const { name } = each;
     if ((each.until !== undefined && each.error) || isUnfollowedFailure(each) || reopened.includes(name))
       return [{ name, change: null }];
-    const change = {
-      ...(each.failedParts && { failedParts: 0 }),
-      ...(first >= 0 && at > first && { isOptional: true as const }),
-    };
-    return Object.keys(change).length > 0 ? [{ name, change }] : [];
+    return first >= 0 && at > first ? [{ name, change: { isOptional: true } }] : [];
   });
-}
-
-/** The retry of a run with unconfirmed steps is forced, so it begins without their marks. */
-function replayFieldsOf(journal: Journal, isOwn: boolean, reopened: readonly string[]): Partial<JournalFields> {
-  const { unconfirmed = [], mayChangeParts = [] } = journal;
-  const steps = isOwn ? mayChangeParts : unconfirmed.map(([step]) => step).filter((step) => reopened.includes(step));
-  return {
-    ...(isOwn && unconfirmed.length > 0 && { unconfirmed }),
-    ...(steps.length > 0 && { mayChangeParts: steps }),
-  };
 }
 
 /** Returns the error of a run whose code goes on without a required step. */

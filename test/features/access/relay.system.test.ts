@@ -173,7 +173,7 @@ it('runs workflows, shards, parts and checkpoints with only the address of the g
     note: ({ job }) => void effects.push(job.text()),
     split: async (context) => {
       await context.save('half');
-      await context.addParts([{ type: 'note', payload: 'part' }]);
+      await context.addParts([{ name: '1', type: 'note', payload: 'part' }]);
     },
   });
   const steps = [
@@ -192,7 +192,7 @@ it.runIf(sized(false, true))('leaves no part in the FailStore of the gateway whi
       services[0]?.kill();
       await services[0]?.exited();
       effects.push('split');
-      await addParts([{ type: 'note' }]);
+      await addParts([{ name: '1', type: 'note' }]);
     },
   });
   const ended = client.run({ task_id: 'away', node_group: 'shop-away', type: 'split' });

@@ -33,7 +33,7 @@ main().catch((error) => console.log(error.reason, error.message));
 const disklessWorker = `import { JobClient } from 'light-task-scheduler/client';
 import { TaskTracker } from 'light-task-scheduler/worker';
 async function main(tracker) {
-  const whole = async ({ addParts, waitForParts }) => [await addParts([{ type: 'part' }]), (await waitForParts()).failed];
+  const whole = async ({ runParts }) => (await runParts('parts', [{ name: 'a', type: 'part' }])).failed;
   const options = { trackers: [tracker], nodeGroup: 'own', dataDir: false, streamThread: false };
   const worker = new TaskTracker({ ...options, runners: { whole, part() {} } });
   await worker.start();
@@ -122,7 +122,7 @@ describe.each(formats)('the bundle %s', (file, options) => {
     const output = await withStandalone(server.folder, 'runners.js', packageRoot, (_gateway, tracker) =>
       execFileSync(process.execPath, [...readOnly, tracker], { cwd: folder, env: {}, encoding: 'utf8' }),
     );
-    expect(output).toBe('[1,0]\n');
+    expect(output).toBe('0\n');
   });
 
   it('of the embedded scheduler refuses to start, and names the remedy', () => {

@@ -98,13 +98,11 @@ it('a runner may await data in memory between steps, and I/O after them', async 
 
 describe('a wait for parts', () => {
   it('does not see later parts in a replay', async () => {
-    const { effects, after } = await saga(async ({ addParts, waitForParts, sleep }, call) => {
-      await addParts(part('price', 'echo'));
-      const first = await waitForParts();
+    const { effects, after } = await saga(async ({ runParts, sleep }, call) => {
+      const first = await runParts('price', part('price', 'echo'));
       const names: string[] = [];
       for await (const { result } of first.results()) names.push(result);
-      await addParts(part('newsletter'));
-      await waitForParts();
+      await runParts('newsletter', part('newsletter'));
       await sleep('delivery', '7d');
       await call(`${first.failed} ${names.join()}`);
     }, 'newsletter');
@@ -112,17 +110,16 @@ describe('a wait for parts', () => {
   });
 
   it('wins against a later deadline', async () => {
-    const { effects, after } = await saga(async ({ addParts, waitForParts, sleep }, call) => {
-      const sent = await Promise.race([addParts(part('parcel')).then(waitForParts), sleep('deadline', '1d')]);
+    const { effects, after } = await saga(async ({ runParts, sleep }, call) => {
+      const sent = await Promise.race([runParts('parcel', part('parcel')), sleep('deadline', '1d')]);
       await call(sent ? 'confirm' : 'refund');
     });
     expect([await after('30d'), effects]).toEqual(['SUCCEEDED', ['parcel', 'confirm']]);
   });
 
   it.each([false, true])('is repeated by a retry unless a refund has followed its failure: %s', async (refunds) => {
-    const { effects, after, retry } = await saga(async ({ addParts, waitForParts }, call) => {
-      await addParts(part('parcel'));
-      if ((await waitForParts()).failed === 0) return call('confirm');
+    const { effects, after, retry } = await saga(async ({ runParts }, call) => {
+      if ((await runParts('parcel', part('parcel'))).failed === 0) return call('confirm');
       if (refunds) await call('refund');
       return Outcome.failed('not sent');
     }, 'parcel');

@@ -38,13 +38,12 @@ it('saves large results that end together, and gives them back after a sleep', a
 });
 
 it.each([10, 200])('a retry of a retry keeps %i steps of 1 KB, with and without parts', async (count) => {
-  const { lts, effects, broken, after, retry } = await saga(async ({ step, addParts, waitForParts }, call, done) => {
+  const { lts, effects, broken, after, retry } = await saga(async ({ step, runParts }, call, done) => {
     let size = 0;
     for (const n of numbers(count))
       size += String(await step(`s${n}`, () => done.push('ran') && 'x'.repeat(1_000))).length;
     await call('first');
-    await addParts([{ name: 'part', payload: 'part' }]);
-    await waitForParts();
+    await runParts('parts', [{ name: 'part', payload: 'part' }]);
     await call('second');
     return size;
   }, 'first');

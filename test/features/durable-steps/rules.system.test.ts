@@ -139,7 +139,7 @@ it.each<[string, (context: DurableContext, call: Call) => unknown]>([
   ['give a function', ({ step }) => step('a', Promise.resolve() as never)],
   ['give a list', ({ waitFor }) => waitFor('paid', '3d' as never)],
   ['the end of pause is undefined', ({ sleep }) => sleep('pause', undefined as never)],
-  ['must name its parts', ({ step, addParts }) => step('add', () => addParts([{}]))],
+  ['a part has no name', ({ step, addParts }) => step('add', () => addParts([{} as never]))],
   ['save is', (context) => (context as unknown as RunnerContext).save(1)],
   ['which first has taken', ({ waitFor }) => waitFor('first', ['ok']).then(() => waitFor('second', ['ok']))],
 ])('hurried code is no success: %s', async (text, body) => {

@@ -29,7 +29,11 @@ const runners: Runners = {
   refuses: () => new DoNotRetry('never'),
   sleeps: async ({ checkpoint, save }) => checkpoint ?? save('rested').then(() => new Postpone(20)),
   echo: ({ job, inputs, shard }) => [job.text(), inputs, shard.index],
-  splits: ({ addParts }) => addParts([{ type: 'echo' }, { type: 'refuses' }]),
+  splits: ({ addParts }) =>
+    addParts([
+      { name: '1', type: 'echo' },
+      { name: '2', type: 'refuses' },
+    ]),
 };
 const retry_policy = { delay: 10 };
 const scenarios: Partial<JobInput>[] = [

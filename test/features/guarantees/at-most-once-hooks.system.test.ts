@@ -29,10 +29,10 @@ it.each([
   const stage = await Stage.start();
   onTestFinished(() => stage.close());
   const effects: string[] = [];
-  const after: Runner = async ({ addParts, waitForParts }) => {
+  const after: Runner = async ({ addParts, runParts }) => {
     effects.push('after');
-    await addParts([{ name: 'receipt', type: 'mail' }]);
-    if (how === 'waits') await waitForParts();
+    const parts = [{ name: 'receipt', type: 'mail' }];
+    await (how === 'waits' ? runParts('receipts', parts) : addParts(parts));
     return 'booked';
   };
   const bill = { run: (): void => undefined, after };

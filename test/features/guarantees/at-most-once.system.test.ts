@@ -15,6 +15,7 @@ import { type Host, minuteMs, type PlayedWorker, Stage } from '../../harness/pla
 
 const name = { task_id: 't', node_group: 'a' };
 const atMostOnce = { type: 'bill', on_worker_loss: 'FAIL' } as const;
+const mails = ['x', 'y'].map((part) => ({ name: part, type: 'mail', payload: part }));
 const work = methodNamed('WorkerService/Work');
 
 interface Billing {
@@ -33,8 +34,16 @@ interface Billing {
 
 type Ending = (context: Parameters<Runner>[0], host: Host) => unknown;
 
-/** Starts a run that adds two parts and then ends as `ending` does. No worker runs the parts yet. */
-async function startBilling(ending: Ending = () => 'billed', job: Partial<NewJob> = atMostOnce): Promise<Billing> {
+/**
+ * Starts a run that adds two parts and then ends as `ending` does. No worker runs the parts yet.
+ *
+ * @param waits whether it waits for the parts with `runParts`
+ */
+async function startBilling(
+  ending: Ending = () => 'billed',
+  job: Partial<NewJob> = atMostOnce,
+  waits = false,
+): Promise<Billing> {
   const stage = await Stage.start();
   onTestFinished(() => stage.close());
   const effects: string[] = [];
@@ -42,7 +51,7 @@ async function startBilling(ending: Ending = () => 'billed', job: Partial<NewJob
     (host: Host): Runner =>
     async (context) => {
       effects.push('bill');
-      await context.addParts(['x', 'y'].map((part) => ({ name: part, type: 'mail', payload: part })));
+      await (waits ? context.runParts('mails', mails) : context.addParts(mails));
       return ending(context, host);
     };
   const mail: Runner = ({ job: part }) => void effects.push(part.payload.toString());
@@ -246,11 +255,11 @@ it.each(['sleep', 'later'] as const)('after a kept %s, the loss of a worker ends
   expect([await outcome(), effects]).toEqual([expect.stringMatching(/^LOST/), ['bill', 'x', 'y', 'bill']]);
 });
 
-it.each<[string, Ending | undefined, 'abort' | 'kill']>([
-  ['its runner has not returned within the grace time', ({ waitForParts }) => waitForParts(), 'abort'],
-  ['the worker is killed that alone has its outcome', undefined, 'kill'],
-])('a run is lost if %s', async (_name, ending, how) => {
-  const { stage, effects, first, startBiller, runParts, outcome } = await startBilling(ending);
+it.each<[string, boolean, 'abort' | 'kill']>([
+  ['its runner has not returned within the grace time', true, 'abort'],
+  ['the worker is killed that alone has its outcome', false, 'kill'],
+])('a run is lost if %s', async (_name, waits, how) => {
+  const { stage, effects, first, startBiller, runParts, outcome } = await startBilling(undefined, atMostOnce, waits);
   await stage[how](first);
   await startBiller();
   await runParts();
@@ -260,13 +269,12 @@ it.each<[string, Ending | undefined, 'abort' | 'kill']>([
 it.each([atMostOnce, { type: 'bill' }])(
   'a runner that works on after its wait gets the grace time (%j)',
   async (job) => {
-    const ending: Ending = async ({ waitForParts, signal }, host) => {
-      await waitForParts();
+    const ending: Ending = async ({ signal }, host) => {
       await host.spend(10 * minuteMs);
       signal.throwIfAborted();
       return 'summed up';
     };
-    const { stage, effects, first, startBiller, runParts, outcome } = await startBilling(ending, job);
+    const { stage, effects, first, startBiller, runParts, outcome } = await startBilling(ending, job, true);
     await runParts();
     await startBiller();
     await stage.stop(first);
@@ -276,8 +284,7 @@ it.each([atMostOnce, { type: 'bill' }])(
 );
 
 it('a runner that is in its wait gets the grace time, because no other worker could go on', async () => {
-  const ending: Ending = ({ waitForParts }) => waitForParts().then(() => 'summed up');
-  const { stage, effects, first, runParts, outcome } = await startBilling(ending);
+  const { stage, effects, first, runParts, outcome } = await startBilling(() => 'summed up', atMostOnce, true);
   await stage.stop(first);
   await runParts();
   expect([await outcome(), effects]).toEqual(['SUCCEEDED: summed up', ['bill', 'x', 'y']]);

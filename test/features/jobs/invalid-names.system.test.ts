@@ -97,15 +97,6 @@ describe('a durable runner that has charged', () => {
     ]);
   });
 
-  it('can wait for the parts that addParts has stored before an invalid name', async () => {
-    const call: Call = ({ addParts, waitForParts }) =>
-      addParts(rows.values()).catch(async (error: unknown) => {
-        await waitForParts();
-        throw error;
-      });
-    expect((await saga(call)).effects).toEqual(['charge', 'part', 'refund']);
-  });
-
   it('catches each of several equal invalid names', async () => {
     const { message } = await saga(async ({ step }) => {
       await step('', () => 1).catch(() => undefined);

@@ -36,9 +36,10 @@ const runners: Record<string, Runner> = {
     );
     return failed > 0 ? Outcome.failed('parts have failed') : namesAndResults(results());
   },
-  added: async ({ addParts, waitForParts }) => {
-    await addParts(partNames.map((name) => ({ name })));
-    return namesAndResults((await waitForParts()).results());
+  added: async ({ addParts, runParts }) => {
+    const parts = partNames.map((name) => ({ name }));
+    await addParts(parts);
+    return namesAndResults((await runParts('added', parts)).results());
   },
   steps: durable(async ({ step, runParts, sleep }) => {
     const results: string[] = [];

@@ -33,7 +33,7 @@ export class CancelledRun {
       next: () => void this.effects.push('next job'),
       probe: () => undefined,
       failsAfterAdding: async ({ addParts }) => {
-        await addParts([{ type: 'slow' }]);
+        await addParts([{ name: '1', type: 'slow' }]);
         await eventually(() => this.effects.includes('step began'));
         throw new Error('its retry comes in an hour');
       },

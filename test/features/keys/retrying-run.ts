@@ -26,7 +26,7 @@ export class RetryingRun {
     const runners: Record<string, Runner> = {
       order: async ({ addParts, attempt, job, signal }) => {
         this.effects.push(`attempt ${attempt}`);
-        await addParts([{ type: 'part' }]);
+        await addParts([{ name: '1', type: 'part' }]);
         if (attempt > 1) return;
         await eventually(() => this.effects.includes('part began'));
         if (job.text() === 'hang') await eventually(() => signal.aborted);

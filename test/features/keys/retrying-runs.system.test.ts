@@ -102,7 +102,7 @@ describe('a run that waits for its retry frees its place', () => {
       workers: {
         shop: {
           order: async ({ addParts }) => {
-            await addParts([{ type: 'unknown' }]);
+            await addParts([{ name: '1', type: 'unknown' }]);
             throw new Error('the shop is down');
           },
           next: () => void effects.push('next job'),

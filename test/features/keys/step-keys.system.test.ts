@@ -29,7 +29,9 @@ it('a typed step warns if it cannot compute its key', () => {
 });
 
 it('a typed part runs without its key, with a warning', async () => {
-  const { lts, effects, submit } = await scene(() => ({ spread: ({ addParts }) => addParts([fixed.step(1)]) }));
+  const { lts, effects, submit } = await scene(() => ({
+    spread: ({ addParts }) => addParts([{ ...fixed.step(1), name: 'one' }]),
+  }));
   const { instance_id: id } = await submit({ type: 'spread' });
   expect([effects, await lts.logs(id)]).toEqual([['1'], [expect.stringContaining('limit_key')]]);
 });

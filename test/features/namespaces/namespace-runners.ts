@@ -7,9 +7,9 @@ export const runners: Runners = {
   threaded: { run: where, thread: true },
   fail: () => Promise.reject(new DoNotRetry('failed')),
   second: (context) => (context.attempt === 1 ? Promise.reject(new Error('not yet')) : where(context)),
-  parts: async ({ addParts, waitForParts }) => {
-    await addParts([{ type: 'where' }]);
-    for await (const { result } of (await waitForParts()).results()) return result;
+  parts: async ({ runParts }) => {
+    for await (const { result } of (await runParts('parts', [{ name: 'where', type: 'where' }])).results())
+      return result;
     return '';
   },
 };

@@ -74,7 +74,7 @@ it.each([
       if (!stops || !signal.aborted) done.push('paid');
     },
     work: async ({ addParts }) => {
-      await addParts([{ type: 'pay' }]);
+      await addParts([{ name: '1', type: 'pay' }]);
       await eventually(() => done.length > 0);
       if (!gate.isOpen) throw new DoNotRetry('broken');
     },

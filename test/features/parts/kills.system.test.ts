@@ -31,16 +31,19 @@ const runners = `
 import { appendFileSync, existsSync } from 'node:fs';
 const note = (line) => appendFileSync(process.env.NOTES, line + '\\n');
 export const runners = {
-  sum: async ({ attempt, addParts, waitForParts }) => {
-    const added = await addParts(Array.from({ length: ${count} }, (_, i) => ({ type: 'square', payload: String(i + 1) })));
-    note('added ' + attempt + ' by ' + process.pid);
-    const parts = await waitForParts();
+  sum: async ({ attempt, runParts }) => {
+    let added = 0;
+    function* squares() {
+      while (added < ${count}) yield { name: String(++added), type: 'square', payload: String(added) };
+      note('added ' + attempt + ' by ' + process.pid);
+    }
+    const parts = await runParts('squares', squares());
     let sum = 0;
     let results = 0;
     for await (const { result } of parts.results()) { sum += Number(result); results++; }
     return { added, failed: parts.failed, results, sum };
   },
-  flood: async ({ addParts }) => { await addParts(Array.from({ length: ${count + 1} }, () => ({ type: 'none' }))) },
+  flood: async ({ runParts }) => { await runParts('flood', Array.from({ length: ${count + 1} }, (_, i) => ({ name: String(i), type: 'none' }))) },
   square: async ({ job, signal }) => {
     const n = Number(job.text());
     while (n > 20 && !signal.aborted && !existsSync(process.env.GO)) await new Promise((resolve) => setTimeout(resolve, 20));

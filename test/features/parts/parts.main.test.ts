@@ -152,14 +152,14 @@ describe.each(storesFor('sqlite'))('on %s,', (store) => {
     expect([stateOf(run), witness.units('deep')]).toEqual(['SUCCEEDED', ['a', 'b', 'b']]);
   });
 
-  it.each([
-    ['numbers', Array.from({ length: 260 }, () => null)],
-    [
-      'names',
-      Array.from({ length: 260 }, (_, i) => (i % 3 === 0 ? null : i % 3 === 1 ? `city-${i}` : String(1_000 - i))),
-    ],
-  ])('results come in the order of adding: parts with %s', async (task, names) => {
-    const { message } = await suite.run(task, { type: 'map-names', payload: JSON.stringify(names) });
-    expect(message.split(',')).toEqual(names.map((name, i) => name ?? String(i + 1)));
+  it('results of parts come in the order of adding', async () => {
+    const names = Array.from({ length: 260 }, (_, i) => (i % 2 === 0 ? `city-${i}` : String(1_000 - i)));
+    const { message } = await suite.run('names', { type: 'map-names', payload: JSON.stringify(names) });
+    expect(message.split(',')).toEqual(names);
+  });
+
+  it('results of shards come in the order of their indexes', async () => {
+    const { message } = await suite.run('numbers', { type: 'shard-names', sharding: { count: 260 } });
+    expect(message.split(',')).toEqual(Array.from({ length: 260 }, (_, i) => String(i)));
   });
 });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { TestScheduler } from '../../../services/embedded/testing.js';
 import type { JobInput } from '../../../services/job-client/index.js';
-import type { PartInput, Runners } from '../../../services/task-tracker/index.js';
+import type { NamedPart, Runners } from '../../../services/task-tracker/index.js';
 import { played } from '../../kit/played.js';
 
 const group = 'g';
@@ -12,9 +12,9 @@ async function start(): Promise<{ lts: TestScheduler; goOn: () => void }> {
   const started: string[] = [];
   let release = (): void => undefined;
   const runners: Runners = {
-    parent: async ({ job, addParts, waitForParts }) => {
-      const added = await addParts(job.json<PartInput[]>());
-      return `${(await waitForParts()).failed} of ${added} failed`;
+    parent: async ({ job, runParts }) => {
+      const parts = job.json<NamedPart[]>();
+      return `${(await runParts('all', parts)).failed} of ${parts.length} failed`;
     },
     good: () => undefined,
     bad: () => new Error('no'),
@@ -28,7 +28,7 @@ async function start(): Promise<{ lts: TestScheduler; goOn: () => void }> {
   return { lts: await played({ workers: [{ nodeGroup: group, workThreads: 1, runners }] }), goOn: () => release() };
 }
 
-const parent = (parts: PartInput[]): JobInput => ({
+const parent = (parts: NamedPart[]): JobInput => ({
   task_id: 't',
   node_group: group,
   type: 'parent',
@@ -58,7 +58,7 @@ describe('a run that waits for others', () => {
 
   it('has many short parts', async () => {
     const { lts } = await start();
-    const many = Array.from({ length: 300 }, () => ({ type: 'good' }));
+    const many = Array.from({ length: 300 }, (_, at) => ({ name: `good-${at}`, type: 'good' }));
     expect((await lts.client.run(parent(many))).message).toBe('0 of 300 failed');
   });
 

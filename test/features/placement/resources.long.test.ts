@@ -47,7 +47,8 @@ class Fixture {
     const runners = {
       use: (context: RunnerContext) => this.#use(context, systemClock.sleep(30)),
       hold: (context: RunnerContext) => this.#use(context, this.#released),
-      parent: ({ addParts }: RunnerContext) => addParts([1, 2, 3].map(() => ({ type: 'use', ...gpu }))),
+      parent: ({ addParts }: RunnerContext) =>
+        addParts([1, 2, 3].map((n) => ({ name: String(n), type: 'use', ...gpu }))),
     };
     const trackers = [this.#address];
     const worker = new TaskTracker({

@@ -117,7 +117,7 @@ describe('names', () => {
   });
 
   it.each<[string, Runner]>([
-    ['needs a name', ({ addParts }) => addParts([{ type: 'pay' }])],
+    ['has no name', ({ addParts }) => addParts([{ type: 'pay' } as never])],
     ['cannot wait', ({ runParts }) => runParts('inner', pays('a'))],
   ])('a part that adds parts learns that one %s', async (text, region) => {
     const main: Runner = async ({ runParts }) =>

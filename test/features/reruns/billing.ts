@@ -35,11 +35,6 @@ function runnersOf(bank: () => Payouts): RunnersOf {
     shard: ({ shard }) => pay(shard?.parameter ?? ''),
     hooked: { before: () => pay('a'), run: () => pay('z') },
     batch: ({ addParts }) => addParts(partsFor(query('a', 'z'))),
-    batches: async ({ addParts, waitForParts }) => {
-      await addParts(partsFor(['first']));
-      await waitForParts();
-      await addParts(partsFor(query('a', 'z')));
-    },
     named: async ({ runParts, save }) => {
       await save('begun');
       if ((await runParts('pay', partsFor(query('a', 'z')))).failed > 0) throw new Error('a part has failed');

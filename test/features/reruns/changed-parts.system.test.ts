@@ -3,9 +3,8 @@ import { describe, expect, it } from 'vitest';
 import type { NewPart } from '../../../services/task-tracker/index.js';
 import { type Payouts, task } from '../../harness/played/payouts.js';
 import { minuteMs } from '../../harness/played/stage.js';
-import { failedRun, type Job, onlyFailed, retryEvenIfCompleted } from './billing.js';
+import { failedRun, type Job, retryEvenIfCompleted } from './billing.js';
 
-const unnamed = (payload: string): NewPart => ({ type: 'customer', payload });
 const named = (name: string, payload = name, type = 'customer'): NewPart => ({ name, type, payload });
 
 interface Month {
@@ -19,9 +18,6 @@ async function failedMonth(first: NewPart[], broken = ['book z'], job: Job = {})
   let list = first;
   const [bank, id] = await failedRun({ type: 'listed', ...job }, broken, {
     listed: ({ addParts }) => addParts(list),
-    headed: ({ addParts }) => addParts([{ name: 'head', type: 'list' }, ...list]),
-    unnamed: ({ addParts }) => addParts([{ type: 'listed' }]),
-    region: ({ addParts, job }) => addParts(job.text().split(' ').map(unnamed)),
     regions: ({ addParts }) => addParts([{ name: 'north', type: 'listed' }]),
   });
   let newest = id;
@@ -86,53 +82,6 @@ it('a retry does not succeed without a part whose own retry still runs', async (
   expect(await again()).toEqual(failed(alone.id));
 });
 
-describe.each([
-  ['listed', '1'],
-  ['headed', '2'],
-  ['regions', 'north.1'],
-  ['unnamed', '1.1'],
-])('a half-done part without a name, in a run of type %s', (type, firstName) => {
-  const month = (customers: string[], broken = ['book z']): Promise<Month> =>
-    failedMonth(customers.map(unnamed), broken, { type });
-
-  it('goes on under another number, through several retries', async () => {
-    const { bank, again } = await month(['a', 'z']);
-    bank.broken.add('book z');
-    expect(await again(unnamed('z'))).toEqual(failed('1 part'));
-    bank.repair();
-    expect(await again(unnamed('z'))).toEqual(succeeded('book z'));
-  });
-
-  it('goes on after a retry that has given its number to another', async () => {
-    const { again } = await month(['z', 'y'], ['book z', 'charge y']);
-    await again(unnamed('y'));
-    expect(await again(unnamed('z'))).toEqual(succeeded('book z'));
-  });
-
-  it('goes on behind a new part, and cannot be retried by its old id afterwards', async () => {
-    const { bank, id, again } = await month(['z']);
-    const { paid, end } = await again({ type: 'pay', payload: 'y' }, unnamed('z'));
-    expect({ paid: paid.toSorted(), end }).toEqual(succeeded('book z', 'y'));
-    expect(await bank.refusalOf(await bank.part(id, firstName), onlyFailed)).toContain('SUCCEEDED');
-  });
-
-  it('cannot be retried by its id after it has succeeded under a lower number', async () => {
-    const { bank, id, again } = await month(['a', 'z']);
-    await again(unnamed('z'));
-    const { instances } = await bank.stage.during(bank.stage.client.list({ parent: id, states: ['FAILED'] }));
-    expect(await bank.refusalOf(instances[0]?.instance_id ?? '', onlyFailed)).toContain('SUCCEEDED');
-  });
-
-  it('fails the retries that leave it out', async () => {
-    const { bank, id, again } = await month(['z', 'y'], ['book z', 'charge y']);
-    const part = await bank.part(id, firstName);
-    expect(await again(unnamed('y'))).toEqual(failed(part, 'charge y', 'book y'));
-    expect(await again()).toEqual(failed(part));
-    expect((await bank.retry(part, onlyFailed)).paid).toEqual(['book z']);
-    expect(await again()).toEqual(succeeded());
-  });
-});
-
 it.each([[['1']], [['1', '2']]])(
   'parts with equal content and the ids %j as names do not stand for others',
   async (ids) => {
@@ -154,49 +103,23 @@ it('a half-done part of a part fails the retry that leaves it out', async () => 
   expect(await again(named('a'), named('z'))).toEqual(succeeded('book z'));
 });
 
-it.each(['a', 'z'])('the work of the unnamed part for %s is not repeated under a name', async (name) => {
-  const parts = ['a', 'z'].map(unnamed);
-  const { again } = await failedMonth(parts);
-  expect(await again(named(name))).toEqual(failed('as part'));
-  expect(await again(...parts)).toEqual(succeeded('book z'));
-});
-
-it.each<[Job, (name: string) => NewPart]>([
-  [{}, unnamed],
-  [{ on_worker_loss: 'FAIL' }, named],
-  [{ type: 'regions' }, named],
-  [{ type: 'regions', on_worker_loss: 'FAIL' }, named],
-])('a deployment during the retry of %j does not hide a half-done part', async (job, partOf) => {
-  const { bank, again } = await failedMonth([partOf('z'), partOf('y')], ['book z', 'charge y'], job);
-  bank.slow.add('book y');
-  await again(partOf('y'));
-  await bank.deploy();
-  await bank.stage.advance(30 * minuteMs);
-  const { state, message } = await bank.stage.during(bank.stage.client.get(task));
-  expect([state, message]).toEqual(['INSTANCE_STATE_FAILED', expect.stringContaining('partly done')]);
-});
+it.each<Job>([{}, { on_worker_loss: 'FAIL' }, { type: 'regions' }, { type: 'regions', on_worker_loss: 'FAIL' }])(
+  'a deployment during the retry of %j does not hide a half-done part',
+  async (job) => {
+    const { bank, again } = await failedMonth([named('z'), named('y')], ['book z', 'charge y'], job);
+    bank.slow.add('book y');
+    await again(named('y'));
+    await bank.deploy();
+    await bank.stage.advance(30 * minuteMs);
+    const { state, message } = await bank.stage.during(bank.stage.client.get(task));
+    expect([state, message]).toEqual(['INSTANCE_STATE_FAILED', expect.stringContaining('partly done')]);
+  },
+);
 
 it.each(['1', '3'])('the part named %s does not get the checkpoint of another number', async (name) => {
   const { again } = await failedMonth([named('1', 'a'), named('2', 'z')]);
   expect(await again(named(name, 'z'))).toEqual(failed('partly done as part 2'));
   expect(await again(named('2', 'z'))).toEqual(succeeded('book z'));
-});
-
-it.each([
-  ['a z', 'z a', 'z'],
-  ['z a', 'a a z', 'a z'],
-  ['x x a z', 'x x z a', 'z'],
-  ['a z', 'y a z', 'y z'],
-])('unnamed parts %s that come back as %s pay %s', async (first, second, paid) => {
-  const parts = (names: string): NewPart[] => names.split(' ').map((payload) => ({ type: 'pay', payload }));
-  const { again } = await failedMonth(parts(first), ['z']);
-  expect(await again(...parts(second))).toEqual(succeeded(...paid.split(' ')));
-});
-
-it('unnamed parts move with the unnamed part that adds them', async () => {
-  const region = (payload: string): NewPart => ({ type: 'region', payload });
-  const { again } = await failedMonth([region('a b'), region('y z')]);
-  expect(await again(region('y z'), region('a b'))).toEqual(succeeded('book z'));
 });
 
 it('a durable part with other content is also refused if the ids in the names count from 1', async () => {
@@ -222,11 +145,3 @@ it('a renumbered part runs if it had done no work', async () => {
   const { again } = await failedMonth([named('1', 'a'), named('2', 'z')], ['charge z']);
   expect(await again(named('1', 'z'))).toEqual(succeeded('charge z', 'book z'));
 });
-
-it.each(['listed', 'regions'])(
-  'the only unnamed part of a run of type %s is not repeated under a name',
-  async (type) => {
-    const { again } = await failedMonth([unnamed('z')], ['book z'], { type });
-    expect(await again(named('z'))).toEqual(failed(''));
-  },
-);

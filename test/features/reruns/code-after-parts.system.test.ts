@@ -1,11 +1,10 @@
 /** The code after the parts closes the month. It must run once, when every customer who was charged is booked. */
 import { describe, expect, it } from 'vitest';
-import { DoNotRetry, durable, type EndedParts, type NewPart } from '../../../services/task-tracker/index.js';
+import { DoNotRetry, type EndedParts, type NewPart } from '../../../services/task-tracker/index.js';
 import { type Payouts, task } from '../../harness/played/payouts.js';
 import { failedRun, type Job, onlyFailed } from './billing.js';
 
 const customer = (name: string): NewPart => ({ name, type: 'customer', payload: name });
-const region: NewPart = { name: 'north', type: 'region' };
 const sharded = (type: string): Job => ({ type, sharding: { count: 1 } });
 const messageOf = async ({ stage }: Payouts): Promise<string> => (await stage.during(stage.client.get(task))).message;
 
@@ -27,38 +26,7 @@ async function failedMonth(job: Job, broken = ['book z'], open = [customer('a'),
     closes.push(names.toSorted());
   };
   const [bank, id] = await failedRun(job, broken, {
-    month: async ({ addParts, waitForParts }) => {
-      await addParts(open);
-      await close(await waitForParts());
-    },
-    phases: async ({ addParts, waitForParts }) => {
-      await addParts([{ name: 'prepare', type: 'list' }]);
-      await waitForParts();
-      await addParts(open);
-      await close(await waitForParts());
-    },
-    skippingFirst: async ({ addParts, waitForParts }) => {
-      if (open.length > 1) await addParts([{ name: 'prepare', type: 'list' }]).then(waitForParts);
-      await addParts(open);
-      await close(await waitForParts());
-    },
-    skipping: async ({ addParts, waitForParts }) => {
-      if (open.length === 0) return void closes.push([]);
-      await addParts(open);
-      await close(await waitForParts());
-    },
-    region: ({ addParts }) => addParts(open),
-    regions: async ({ addParts, waitForParts }) => {
-      await addParts([region]);
-      await close(await waitForParts());
-    },
-    durableRegions: durable(async (context) => {
-      await context.step('start', () => 'started');
-      await context.addParts([{ name: 'prepare', type: 'list' }]);
-      await context.waitForParts();
-      await context.addParts([region]);
-      await close(await context.waitForParts());
-    }),
+    returning: ({ addParts }) => (open.length === 0 ? void closes.push([]) : addParts(open)),
     closing: { run: ({ addParts }) => addParts(open), after: (_context, ended) => close(ended) },
     preparing: { before: ({ addParts }) => addParts(open), run: () => 'done' },
     preparingAndClosing: {
@@ -66,47 +34,34 @@ async function failedMonth(job: Job, broken = ['book z'], open = [customer('a'),
       run: () => 'done',
       after: (_context, ended) => close(ended),
     },
-    billingAfter: {
-      run: () => 'done',
-      after: async ({ addParts, waitForParts }) => {
-        await addParts(open);
-        await close(await waitForParts());
-      },
-    },
   });
   return { bank, id, open, closes };
 }
 
-describe.each<Job>([
-  { type: 'month' },
-  { type: 'phases' },
-  { type: 'skippingFirst' },
-  { type: 'regions' },
-  { type: 'durableRegions' },
-  sharded('closing'),
-  sharded('billingAfter'),
-  { workflow: { steps: [{ name: 'bill', job: { type: 'month' } }] } },
-])('the code after the parts of %j', (job) => {
-  it('waits for a half-done part that the retry leaves out', async () => {
-    const { bank, id, open, closes } = await failedMonth(job);
-    const part = await bank.part(id, ...(job.workflow ? ['bill', 'z'] : ['z']));
-    open.pop();
-    const second = await bank.retry(id, onlyFailed);
-    expect([closes.length, await bank.stateOf(second.id)]).toEqual([0, 'FAILED']);
-    expect(await messageOf(bank)).toContain('partly done');
-    expect((await bank.retry(part, onlyFailed)).paid).toEqual(['book z']);
-    const third = await bank.retry(second.id, onlyFailed);
-    expect([third.paid, closes.length, await bank.stateOf(third.id)]).toEqual([[], 1, 'SUCCEEDED']);
-  });
+describe.each<Job>([sharded('closing'), { workflow: { steps: [{ name: 'bill', job: sharded('closing') }] } }])(
+  'the hook after of %j',
+  (job) => {
+    it('waits for a half-done part that the retry leaves out', async () => {
+      const { bank, id, open, closes } = await failedMonth(job);
+      const part = await bank.part(id, ...(job.workflow ? ['bill', 'z'] : ['z']));
+      open.pop();
+      const second = await bank.retry(id, onlyFailed);
+      expect([closes.length, await bank.stateOf(second.id)]).toEqual([0, 'FAILED']);
+      expect(await messageOf(bank)).toContain('partly done');
+      expect((await bank.retry(part, onlyFailed)).paid).toEqual(['book z']);
+      const third = await bank.retry(second.id, onlyFailed);
+      expect([third.paid, closes.length, await bank.stateOf(third.id)]).toEqual([[], 1, 'SUCCEEDED']);
+    });
 
-  it('runs if the retry adds that part where the first run did', async () => {
-    const { bank, id, closes } = await failedMonth(job);
-    const second = await bank.retry(id, onlyFailed);
-    expect([second.paid, closes.length, await bank.stateOf(second.id)]).toEqual([['book z'], 1, 'SUCCEEDED']);
-  });
-});
+    it('runs if the retry adds that part where the first run did', async () => {
+      const { bank, id, closes } = await failedMonth(job);
+      const second = await bank.retry(id, onlyFailed);
+      expect([second.paid, closes.length, await bank.stateOf(second.id)]).toEqual([['book z'], 1, 'SUCCEEDED']);
+    });
+  },
+);
 
-it.each<Job>([{ type: 'skipping' }, { workflow: { steps: [{ name: 'bill', job: { type: 'skipping' } }] } }])(
+it.each<Job>([{ type: 'returning' }, { workflow: { steps: [{ name: 'bill', job: { type: 'returning' } }] } }])(
   'a runner that has completed without a half-done part is called again only by force: %j',
   async (job) => {
     const { bank, id, open, closes } = await failedMonth(job);

@@ -44,7 +44,7 @@ async function retryAfterDeletion(bank: Payouts, id: string): Promise<string> {
 
 const inStep = (job: Job): Job => flow(step('s', [], job));
 const batch: Job = { type: 'batch' };
-const batches = [batch, { type: 'batches' }, inStep(batch), inStep({ ...batch, node_group: 'far' })];
+const batches = [batch, inStep(batch), inStep({ ...batch, node_group: 'far' })];
 const hooked: Job = { type: 'hooked', sharding: { count: 1 } };
 const savingBatch: Job = { type: 'savingBatch' };
 const others = [
@@ -113,11 +113,10 @@ describe.each([{ type: 'listed' }, inStep({ type: 'listed' })])(
   'the parts of a retry outlive the first run: %j',
   (job) => {
     /** Fails with half-done parts for x and z, then retries with these. Returns the retry after its end. */
-    async function retriedWith(customers: string[], isNamed: boolean): Promise<[Payouts, string]> {
+    async function retriedWith(customers: string[]): Promise<[Payouts, string]> {
       let [list, isBroken] = [['x', 'z'], true];
       const [bank, id] = await failedRun(job, [], {
-        listed: ({ addParts }) =>
-          addParts(list.map((name) => ({ type: 'slow', payload: name, ...(isNamed && { name }) }))),
+        listed: ({ addParts }) => addParts(list.map((name) => ({ name, type: 'slow', payload: name }))),
         slow: durable(async (context) => {
           await context.step('charge', () => 'charged');
           if (isBroken) throw new Error('the database is down');
@@ -132,13 +131,13 @@ describe.each([{ type: 'listed' }, inStep({ type: 'listed' })])(
       return [bank, second.id];
     }
 
-    it.each([true, false])('the retry succeeds with all half-done parts, named: %s', async (isNamed) => {
-      const [bank, id] = await retriedWith(['z', 'x'], isNamed);
+    it('the retry succeeds with all half-done parts', async () => {
+      const [bank, id] = await retriedWith(['z', 'x']);
       expect(await bank.stateOf(id)).toBe('SUCCEEDED');
     });
 
-    it.each([true, false])('the retry fails without one, until it is forced, named: %s', async (isNamed) => {
-      const [bank, id] = await retriedWith(['z'], isNamed);
+    it('the retry fails without one, until it is forced', async () => {
+      const [bank, id] = await retriedWith(['z']);
       await forcedPayments(bank, id);
       const { state } = await bank.stage.during(bank.stage.client.get(task));
       expect([await bank.stateOf(id), state]).toEqual(['FAILED', 'INSTANCE_STATE_SUCCEEDED']);
@@ -156,7 +155,8 @@ it('force for a new part does not hide a half-done one of the deleted run', asyn
 it('a retry that could not remember all failed parts of a deleted run fails until it is forced', async () => {
   let count = 1_001;
   const [bank, id] = await failedRun({ type: 'many' }, ['z'], {
-    many: ({ addParts }) => addParts(Array.from({ length: count }, () => ({ type: 'pay', payload: 'z' }))),
+    many: ({ addParts }) =>
+      addParts(Array.from({ length: count }, (_, at) => ({ name: `z${at}`, type: 'pay', payload: 'z' }))),
   });
   count = 0;
   const second = await retryAfterDeletion(bank, id);

@@ -1,6 +1,6 @@
 /** The hooks of shards add parts. A later attempt or retry skips `before`, and must not change the work of either hook. */
 import { describe, expect, it } from 'vitest';
-import { DoNotRetry, type NewPart, type RunnerContext } from '../../../services/task-tracker/index.js';
+import { type NewPart, Outcome, type RunnerContext } from '../../../services/task-tracker/index.js';
 import { Payouts } from '../../harness/played/payouts.js';
 import { minuteMs } from '../../harness/played/stage.js';
 import { failedRun, type Job, onlyFailed } from './billing.js';
@@ -8,23 +8,18 @@ import { failedRun, type Job, onlyFailed } from './billing.js';
 const pay = (name: string): NewPart => ({ name, type: 'pay', payload: name });
 const month: Job = { type: 'month', sharding: { count: 1 } };
 
-async function addAndWait({ addParts, waitForParts }: RunnerContext, ...parts: NewPart[]): Promise<number> {
-  await addParts(parts);
-  return (await waitForParts()).failed;
-}
-
 describe.each<[Job, string[]]>([
   [month, ['p', 'q']],
   [{ ...month, sharding: { broadcast: true } }, []],
   [{ ...month, sharding: { count: 2, max_parallel: 1 } }, []],
-])('the unnamed parts of after run once in %j, with the parts %j of before', (job, prepared) => {
+])('the parts of after run once in %j, with the parts %j of before', (job, prepared) => {
   async function start(after: (context: RunnerContext) => void): Promise<Payouts> {
     const bank = await Payouts.start(() => ({
       month: {
         before: ({ addParts }) => addParts(prepared.map(pay)),
         run: () => 'done',
         after: async (context) => {
-          await addAndWait(context, { type: 'pay', payload: 'a' }, { type: 'pay', payload: 'z' });
+          await context.runParts('after', [pay('a'), pay('z')]);
           after(context);
         },
       },
@@ -39,6 +34,7 @@ describe.each<[Job, string[]]>([
       if (attempt === 1) throw new Error('the database is down');
     });
     const id = await bank.run({ ...job, max_retry_times: 1 });
+    await bank.stage.advance(5 * minuteMs);
     expect([await bank.stateOf(id), bank.paid.toSorted()]).toEqual(expected);
   });
 
@@ -54,62 +50,39 @@ describe.each<[Job, string[]]>([
   });
 });
 
-it('after does not go on without its half-done part if before had waited', async () => {
-  const open = ['a', 'z'].map((name) => ({ name, type: 'customer', payload: name }));
-  const seen: number[] = [];
-  const [bank, id] = await failedRun(month, ['book z'], {
+it('after gets only its shards, not the parts that it has added in an earlier attempt', async () => {
+  const bank = await Payouts.start(() => ({
     month: {
-      before: (context) => addAndWait(context, pay('p')).then(() => undefined),
       run: () => 'done',
-      after: async (context) => {
-        seen.push(await addAndWait(context, ...open));
-        if (seen.at(-1)) throw new DoNotRetry('parts have failed');
+      after: async ({ addParts, attempt }, shards) => {
+        let count = 0;
+        for await (const { succeeded } of shards.results()) if (succeeded) count++;
+        await addParts([pay(`total-${count}`)]);
+        return attempt === 1 ? Outcome.sleep(1_000) : 'done';
       },
     },
-  });
-  open.pop();
-  expect([await bank.stateOf((await bank.retry(id, onlyFailed)).id), seen]).toEqual(['FAILED', [1]]);
+  }));
+  await bank.startWorker();
+  const id = await bank.run({ type: 'month', sharding: { count: 2 } });
+  expect([await bank.stateOf(id), bank.paid]).toEqual(['SUCCEEDED', ['total-2']]);
 });
 
-it.each<Job>([month, { type: 'saved' }])('a retry of %j keeps the wait between two failed parts', async (job) => {
-  const bill = async (context: RunnerContext): Promise<number> => {
-    await addAndWait(context, pay('a'), pay('z'));
-    return addAndWait(context, pay('statement'));
-  };
-  const [bank, first] = await failedRun(job, ['z', 'statement'], {
-    month: { before: (context) => bill(context).then(() => undefined), run: () => 'done' },
-    saved: async (context) => {
-      const failed = context.checkpoint ? (await context.waitForParts()).failed : await bill(context);
-      await context.save('billed');
-      if (failed > 0) throw new DoNotRetry('parts have failed');
+it('a failed part that after has added fails a later attempt that does not add it again', async () => {
+  const [bank, id] = await failedRun({ ...month, max_retry_times: 1, retry_policy: { delay: 1_000 } }, ['z'], {
+    month: {
+      run: () => 'done',
+      after: ({ addParts, attempt }) =>
+        attempt > 1 || addParts([pay('z')]).then(() => Promise.reject(new Error('the database is down'))),
     },
   });
-  for (const name of ['z', 'statement']) bank.broken.add(name);
-  const second = await bank.retry(first, onlyFailed);
-  bank.repair();
-  bank.slow.add('z');
-  const third = await bank.retry(second.id, onlyFailed);
-  expect(third.paid).toEqual(['z']);
-  await bank.stage.advance(30 * minuteMs);
-  expect([await bank.stateOf(third.id), bank.paid]).toEqual(['SUCCEEDED', ['a', 'z', 'statement']]);
-});
-
-it('a retry fails if a part before a kept wait fails again, and its runner does not wait', async () => {
-  const [bank, id] = await failedRun({ type: 'saved' }, ['z', 'statement'], {
-    saved: async (context) => {
-      if (context.checkpoint) return;
-      await addAndWait(context, pay('z'));
-      await context.addParts([pay('statement')]);
-      await context.save('billed');
-    },
+  expect(await bank.stage.during(bank.stage.client.get({ instance_id: id }))).toMatchObject({
+    attempt: 2,
+    message: '1 part did not succeed',
   });
-  bank.broken.add('z');
-  const second = await bank.retry(id, onlyFailed);
-  expect([await bank.stateOf(second.id), second.paid]).toEqual(['FAILED', ['statement']]);
 });
 
-it.each([true, false])('a retry does not call a succeeded adder of before again, named: %s', async (isNamed) => {
-  const customers = ['a', 'z'].map((name) => ({ type: 'customer', payload: name, ...(isNamed && { name }) }));
+it('a retry does not call a succeeded adder of before again', async () => {
+  const customers = ['a', 'z'].map((name) => ({ name, type: 'customer', payload: name }));
   let calls = 0;
   const [bank, first] = await failedRun(month, ['book z'], {
     month: { before: ({ addParts }) => addParts([{ name: 'north', type: 'region' }]), run: () => 'done' },
@@ -120,44 +93,4 @@ it.each([true, false])('a retry does not call a succeeded adder of before again,
   bank.repair();
   const third = await bank.retry(second.id, onlyFailed);
   expect([await bank.stateOf(third.id), second.paid, third.paid, calls]).toEqual(['SUCCEEDED', [], ['book z'], 1]);
-});
-
-describe('an unnamed part that another shard adds in the retry', () => {
-  async function failedMonth(lists: string[][]): Promise<[Payouts, string]> {
-    return failedRun({ type: 'split', sharding: { count: 2 } }, ['z'], {
-      split: ({ addParts, shard }) => {
-        const names = lists[shard?.index ?? 0];
-        if (names === undefined) throw new DoNotRetry('the database is down');
-        return addParts(names.map((payload) => ({ type: 'pay', payload })));
-      },
-    });
-  }
-
-  it('is refused if it has succeeded, and that shard had added all its parts', async () => {
-    const lists = [['a', 'z'], ['b']];
-    const [bank, id] = await failedMonth(lists);
-    lists.splice(0, 2, ['new', 'b'], ['a', 'z']);
-    const second = await bank.retry(id, onlyFailed);
-    const third = await bank.retry(second.id, onlyFailed);
-    expect([await bank.stateOf(third.id), bank.paid.toSorted()]).toEqual(['FAILED', ['a', 'b', 'new', 'z']]);
-    lists.splice(0, 2, [], []);
-    expect(await bank.stateOf((await bank.retry(third.id, onlyFailed)).id)).toBe('SUCCEEDED');
-  });
-
-  it('runs if that shard had failed, since both may need it', async () => {
-    const lists = [['a']];
-    const [bank, id] = await failedMonth(lists);
-    lists.push(['a']);
-    const second = await bank.retry(id, onlyFailed);
-    expect([await bank.stateOf(second.id), second.paid]).toEqual(['SUCCEEDED', ['a']]);
-    const lines = await bank.stage.during(bank.stage.client.logs({ instance_id: await bank.part(second.id, '1') }));
-    expect(lines.map(({ text }) => text)).toEqual([expect.stringContaining('as part 0.1')]);
-  });
-
-  it('runs if shards have added equal parts before', async () => {
-    const lists = [['a', 'b', 'z'], ['a']];
-    const [bank, id] = await failedMonth(lists);
-    lists[1]?.push('b');
-    expect((await bank.retry(id, onlyFailed)).paid.toSorted()).toEqual(['b', 'z']);
-  });
 });

@@ -98,3 +98,15 @@ it('a retry warns that any other part which has added parts runs again', async (
     warning: expect.stringContaining('north'),
   });
 });
+
+it.each<[string, Job]>([
+  ['', { type: 'numbering' }],
+  ['0.', { type: 'numbering', sharding: { count: 1 } }],
+])('names such as %s1 do not pass for positions in a retry', async (prefix, job) => {
+  const [bank, id] = await failedRun(job, ['z'], {
+    numbering: ({ addParts }) =>
+      addParts(['a', 'z'].map((payload, at) => ({ name: `${prefix}${at + 1}`, type: 'pay', payload }))),
+  });
+  const second = await bank.retry(id, onlyFailed);
+  expect([await bank.stateOf(second.id), second.paid]).toEqual(['SUCCEEDED', ['z']]);
+});

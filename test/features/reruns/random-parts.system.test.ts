@@ -15,7 +15,7 @@ import { failedRun, onlyFailed, retryEvenIfCompleted } from './billing.js';
 const customers = ['a', 'b', 'c', 'd', 'e'];
 const payments = customers.flatMap((name) => [`charge ${name}`, `book ${name}`]);
 const rounds = 5;
-const types = ['listed', 'headed', 'regions', 'closing', 'sharded'];
+const types = ['listed', 'headed', 'regions', 'sharded'];
 
 async function failedParts({ stage }: Payouts, parent: string): Promise<string[]> {
   const { instances } = await stage.during(stage.client.list({ parent, states: ['FAILED'] }));
@@ -29,9 +29,9 @@ function unlessRefused(error: unknown): void {
 it.each(Array.from({ length: sized(20, 400) }, (_, seed) => seed))('the parts of seed %i pay once', async (seed) => {
   const random = new Random(seed);
   const some = <T>(list: readonly T[], share: number): T[] => list.filter(() => random.next() < share);
-  const [isNamed, type] = [seed % 4 === 0, types[seed % types.length] ?? ''];
+  const type = types[seed % types.length] ?? '';
   let list = ['a', ...some(customers.slice(1), 0.5)];
-  const parts = (): NewPart[] => list.map((name) => ({ type: 'customer', payload: name, ...(isNamed && { name }) }));
+  const parts = (): NewPart[] => list.map((name) => ({ name, type: 'customer', payload: name }));
   const headed = (): NewPart[] => [{ name: 'head', type: 'list' }, ...parts()];
   let closes = 0;
   const close = ({ failed }: EndedParts): void => {
@@ -42,7 +42,6 @@ it.each(Array.from({ length: sized(20, 400) }, (_, seed) => seed))('the parts of
   const [bank, first] = await failedRun(job, ['book a', ...some(payments, 0.4)], {
     listed: ({ addParts }) => addParts(parts()),
     headed: ({ addParts }) => addParts(headed()),
-    closing: ({ addParts, waitForParts }) => addParts(parts()).then(waitForParts).then(close),
     sharded: { run: ({ addParts }) => addParts(headed()), after: (_context, ended) => close(ended) },
     regions: ({ addParts }) => addParts([{ name: 'north', type: 'headed' }]),
   });
@@ -65,7 +64,7 @@ it.each(Array.from({ length: sized(20, 400) }, (_, seed) => seed))('the parts of
   const state = await bank.stateOf(id);
   const unbooked = open().filter((name) => bank.paid.includes(`charge ${name}`));
   const repeated = bank.paid.filter((name, at) => bank.paid.indexOf(name) < at);
-  const isClosedOnce = closes === Number(type === 'closing' || type === 'sharded');
+  const isClosedOnce = closes === Number(type === 'sharded');
   const isRight = state === 'SUCCEEDED' && unbooked.length + repeated.length === 0 && isClosedOnce;
   expect(isRight ? {} : { state, unbooked, repeated, closes, history }).toEqual({});
 });

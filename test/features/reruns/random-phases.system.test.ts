@@ -14,24 +14,10 @@ const faults = ['none', 'none', 'abort', 'kill', 'tracker', 'error', 'refusal'] 
 const shapes = ['plain', 'saving', 'after', 'hooks'] as const;
 const disturbedMinutes = 14;
 
-/** Only a runner whose last attempt has thrown between its results and its next parts may need force. */
-async function retryFailed(stage: Stage, id: string, message: string): Promise<void> {
-  const request = { node_group: 'a', instance_id: id, only_failed: true };
-  try {
-    await stage.during(stage.client.retry(request));
-  } catch (error) {
-    const isUnconfirmed = /^UNKNOWN: the runner of run \S+ may have worked with incomplete results/.test(
-      (error as Error).message,
-    );
-    if (!isUnconfirmed || !message.includes('the database is down')) throw error;
-    await stage.during(stage.client.retry({ ...request, force: true }));
-  }
-}
-
 async function effectsOf(seed: number, isDisturbed: boolean): Promise<string[]> {
   const random = new Random(seed);
   const shape = shapes[seed % shapes.length];
-  const [isNamed, nests] = [shape === 'saving' || random.next() < 0.5, random.next() < 0.3];
+  const nests = random.next() < 0.3;
   const effects: string[] = [];
   let fault: (typeof faults)[number] = 'none';
 
@@ -42,11 +28,15 @@ async function effectsOf(seed: number, isDisturbed: boolean): Promise<string[]> 
     if (fault === 'error') throw new Error('the database is down');
     return payloads.toSorted();
   };
-  const phase = async (context: RunnerContext, label: string, inputs: string[], named = isNamed): Promise<string[]> => {
+  const phase = async (context: RunnerContext, label: string, inputs: string[]): Promise<string[]> => {
     const parts = inputs.map((input) => `${label}-${input}`);
     const type = nests ? 'region' : 'work';
-    await context.addParts(parts.map((payload) => ({ type, payload, ...(named && { name: payload }) })));
-    return payloadsOf(await context.waitForParts());
+    return payloadsOf(
+      await context.runParts(
+        label,
+        parts.map((name) => ({ name, type, payload: name })),
+      ),
+    );
   };
   const bill = async (context: RunnerContext, inputs: string[]): Promise<void> => {
     const usage = await phase(context, 'usage', inputs);
@@ -72,7 +62,7 @@ async function effectsOf(seed: number, isDisturbed: boolean): Promise<string[]> 
         plain: (context) => bill(context, ['a', 'b']),
         saving: (context) => context.save('begun').then(() => bill(context, ['a', 'b'])),
         after: hooks,
-        hooks: { ...hooks, before: (context) => phase(context, 'prepare', ['p'], true).then(() => undefined) },
+        hooks: { ...hooks, before: (context) => phase(context, 'prepare', ['p']).then(() => undefined) },
       },
     };
   };
@@ -88,9 +78,10 @@ async function effectsOf(seed: number, isDisturbed: boolean): Promise<string[]> 
     fault = isDisturbed && minute < disturbedMinutes ? random.pick(faults) : 'none';
     await inject(fault);
     await stage.advance(minuteMs);
-    const { state, message, instance_id: id } = await stage.during(client.get(task));
+    const { state, instance_id: id } = await stage.during(client.get(task));
     if (state === 'INSTANCE_STATE_SUCCEEDED') break;
-    if (state === 'INSTANCE_STATE_FAILED') await retryFailed(stage, id, message);
+    if (state === 'INSTANCE_STATE_FAILED')
+      await stage.during(client.retry({ node_group: 'a', instance_id: id, only_failed: true }));
   }
   return effects.toSorted();
 }

@@ -13,7 +13,7 @@ import { startFaultyWorker } from './phases.js';
 const faults = ['none', 'none', 'abort', 'kill', 'tracker', 'error', 'error', 'refusal'] as const;
 const regions = ['eu', 'us', 'asia'];
 /** The scope of a step within a branch. */
-const shapes = ['branch', 'nothing', 'phase', 'adding'] as const;
+const shapes = ['branch', 'nothing', 'phase'] as const;
 const disturbedMinutes = 20;
 
 async function effectsOf(seed: number): Promise<string[]> {
@@ -23,7 +23,7 @@ async function effectsOf(seed: number): Promise<string[]> {
   const strikes = (kind: typeof fault): boolean => fault === kind && random.next() < 0.5;
 
   const options = { retries: 1 + (seed % 3), delay: 1_000 };
-  const shapeOf = new Map(regions.map((region) => [region, shapes[seed % 6] ?? random.pick(shapes)]));
+  const shapeOf = new Map(regions.map((region) => [region, shapes[seed % 5] ?? random.pick(shapes)]));
 
   const bill = (host: Host, context: DurableContext, region: string): Promise<number> => {
     const inStep = <T>(shape: string, name: string, work: () => Promise<T>): Promise<T> => {
@@ -35,10 +35,8 @@ async function effectsOf(seed: number): Promise<string[]> {
     };
     const phase = async (label: string, inputs: string[]): Promise<string[]> => {
       const parts = inputs.map((input) => ({ type: 'work', name: `${input}-${label}` }));
-      await inStep('adding', region + label, () => context.addParts(parts));
-      const names: string[] = [];
-      for await (const { name, succeeded } of (await context.waitForParts()).results()) {
-        if (!name.startsWith(region)) continue;
+      const names = inputs.filter((input) => input !== region);
+      for await (const { name, succeeded } of (await context.runParts(region + label, parts)).results()) {
         if (!succeeded) throw new DoNotRetry('parts have failed');
         names.push(name);
       }
@@ -77,7 +75,7 @@ async function effectsOf(seed: number): Promise<string[]> {
     await stage.advance(minuteMs);
     const { state, message, instance_id: id } = await stage.during(client.get(task));
     if (state === 'INSTANCE_STATE_SUCCEEDED') return effects.toSorted();
-    expect(message).not.toMatch(/skipped a wait|adds other parts|goes on without/);
+    expect(message).not.toMatch(/goes on without/);
     if (state === 'INSTANCE_STATE_FAILED')
       await stage.during(client.retry({ node_group: 'a', instance_id: id, only_failed: true, force: true }));
   }

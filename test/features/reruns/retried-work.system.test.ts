@@ -1,7 +1,7 @@
 /** Retries of runs whose work is done in part, elsewhere or perhaps. */
 import { describe, expect, it } from 'vitest';
 import type { JobInput } from '../../../services/job-client/index.js';
-import { durable, type PartInput } from '../../../services/task-tracker/index.js';
+import { durable, type NamedPart } from '../../../services/task-tracker/index.js';
 import { Payouts, type RunnersOf, task } from '../../harness/played/payouts.js';
 import { minuteMs } from '../../harness/played/stage.js';
 
@@ -11,7 +11,7 @@ const onlyFailed = { only_failed: true };
 const forced = { only_failed: true, force: true };
 const atMostOnce = { on_worker_loss: 'FAIL' } as const;
 const yearly = { cron_expression: '0 3 1 6 *' };
-const parts: PartInput[] = ['a', 'b'].map((name) => ({ name, type: 'pay', payload: name }));
+const parts: NamedPart[] = ['a', 'b'].map((name) => ({ name, type: 'pay', payload: name }));
 const flow = (job: Job, name = 's'): Job => ({ workflow: { steps: [{ name, job }] } });
 
 const runners: RunnersOf = (pay) => ({
@@ -36,30 +36,29 @@ const runners: RunnersOf = (pay) => ({
       await addParts(parts);
     },
   },
-  cheque: durable(async ({ addParts, waitForParts, step }) => {
-    await addParts(parts);
-    for await (const { name, succeeded } of (await waitForParts()).results())
+  cheque: durable(async ({ runParts, step }) => {
+    for await (const { name, succeeded } of (await runParts('pay', parts)).results())
       if (!succeeded) await step(`cheque ${name}`, () => pay(`cheque ${name}`));
     await step('notify', ({ signal }) => pay('notify').then(() => signal.throwIfAborted()));
   }),
-  chequeInStep: durable(async ({ addParts, waitForParts, step }) => {
-    await addParts(parts);
-    if (await step('wait', async () => (await waitForParts()).failed)) await step('cheque', () => pay('cheque b'));
+  chequeInStep: durable(async ({ runParts, step }) => {
+    if (await step('wait', async () => (await runParts('pay', parts)).failed))
+      await step('cheque', () => pay('cheque b'));
     await step('notify', () => pay('notify'));
   }),
-  chequeAsPart: durable(async ({ addParts, waitForParts }) => {
-    await addParts(parts);
-    if ((await waitForParts()).failed > 0) await addParts([{ name: 'cheque', type: 'pay', payload: 'cheque b' }]);
+  chequeAsPart: durable(async ({ addParts, runParts }) => {
+    if ((await runParts('pay', parts)).failed > 0)
+      await addParts([{ name: 'cheque', type: 'pay', payload: 'cheque b' }]);
     await addParts([{ name: 'notify', type: 'pay', payload: 'notify' }]);
   }),
-  checkInStep: durable(async ({ addParts, waitForParts, step }) => {
-    await addParts(parts);
-    await step('wait', async () => (await waitForParts()).failed > 0 && Promise.reject(new Error()), { retries: 0 });
+  checkInStep: durable(async ({ runParts, step }) => {
+    await step('wait', async () => (await runParts('pay', parts)).failed > 0 && Promise.reject(new Error()), {
+      retries: 0,
+    });
   }),
-  tolerant: durable(async ({ addParts, waitForParts, step }) => {
+  tolerant: durable(async ({ runParts, step }) => {
     await step('fund', () => pay('fund'));
-    await addParts(parts);
-    await waitForParts();
+    await runParts('pay', parts);
   }),
   wire: durable(({ step, job }) => {
     const work = (): Promise<void> => pay('wire').then(() => Promise.reject(new Error('no reply')));

@@ -94,7 +94,7 @@ it.each<[string, Partial<JobInput>]>([
   const made = await scene((effects) => {
     const bill: Runner = async ({ checkpoint, save, addParts }) => {
       if (!checkpoint) await save(effects.push('charge'));
-      await addParts([{ payload: 'mail' }]);
+      await addParts([{ name: '1', payload: 'mail' }]);
     };
     return { bill, billAndFail: async (context) => (await bill(context), Outcome.failed('no stock')) };
   });

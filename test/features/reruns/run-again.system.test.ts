@@ -203,7 +203,10 @@ describe('the checkpoint and the signals of a failed run', () => {
     const made = await scene(() => ({
       spread: async ({ save, addParts }) => {
         await save('begun');
-        await addParts([{ name: 'a', payload: 'a' }, { payload: 'b' }]);
+        await addParts([
+          { name: 'a', payload: 'a' },
+          { name: '2', payload: 'b' },
+        ]);
       },
     }));
     made.broken.add('a');
@@ -308,9 +311,11 @@ it('a retry from a step keeps a signal that no wait has taken', async () => {
   expect(made.effects).toEqual(['a', 'ship']);
 });
 
-it('only_failed pays nobody twice if the numbers of the parts have shifted', async () => {
+it('only_failed pays nobody twice if a new part comes first', async () => {
   const customers = ['ann', 'bob', 'eve'];
-  const made = await scene(() => ({ work: ({ addParts }) => addParts(customers.map((payload) => ({ payload }))) }));
+  const made = await scene(() => ({
+    work: ({ addParts }) => addParts(customers.map((name) => ({ name, payload: name }))),
+  }));
   made.broken.add('bob');
   const run = await made.submit({ type: 'work' });
   made.broken.clear();

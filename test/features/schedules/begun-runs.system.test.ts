@@ -118,7 +118,7 @@ it('a run fails for the part of an earlier attempt, although the tracker has res
   const g: Runners = {
     bad: () => new Error('no'),
     default: ({ attempt, addParts }) =>
-      attempt > 1 || addParts([{ type: 'bad' }]).then(() => Promise.reject(new Error('once'))),
+      attempt > 1 || addParts([{ name: '1', type: 'bad' }]).then(() => Promise.reject(new Error('once'))),
   };
   const first = await startTestScheduler({ workers: { g } }, TestClock, dataDir);
   await first.client.submit({ ...task, max_retry_times: 1 });

@@ -59,9 +59,9 @@ describe.each(storesFor('sqlite'))('secrets on %s', (store) => {
 
   async function startWorker(nodeId: string, options: Partial<TaskTrackerOptions>): Promise<void> {
     const runners: TaskTrackerOptions['runners'] = {
-      map: async ({ addParts, waitForParts }) => {
-        await addParts([telling]);
-        for await (const { result } of (await waitForParts()).results()) return result;
+      map: async ({ runParts }) => {
+        for await (const { result } of (await runParts('parts', [{ ...telling, name: 'telling' }])).results())
+          return result;
         return undefined;
       },
     };

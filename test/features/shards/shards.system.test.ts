@@ -19,9 +19,8 @@ export const runners = {
       await new Promise((resolve) => setTimeout(resolve, 20));
     if (shard.parameter === 'Berlin' && job.text() === 'bad') throw new Error('no data');
   },
-  tally: async ({ addParts, waitForParts }) => {
-    await addParts([1, 2, 3].map((n) => ({ type: 'count', payload: String(n) })));
-    const parts = await waitForParts();
+  tally: async ({ runParts }) => {
+    const parts = await runParts('parts', [1, 2, 3].map((n) => ({ name: 'count-' + n, type: 'count', payload: String(n) })));
     let sum = 0;
     for await (const { result } of parts.results()) sum += Number(result);
     if (parts.failed > 0) throw new Error(parts.failed + ' failed');

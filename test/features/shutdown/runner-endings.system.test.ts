@@ -93,22 +93,6 @@ describe('a runner that sleeps', () => {
     expect((await lts.client.get(run)).message).toBe(String(lts.now.getTime()));
   });
 
-  it.each([
-    [1, 'remind', 'SUCCEEDED', [expect.stringContaining('from before the sleep')]],
-    [1, 'warn', 'FAILED', []],
-    [2, 'remind', 'SUCCEEDED', []],
-  ])('and adds an unnamed part from attempt %i on, at last to %s, ends %s', async (from, last, state, lines) => {
-    const { lts, effects, submit, stateOf } = await scene(() => ({
-      work: async ({ attempt, addParts }) => {
-        if (attempt >= from) await addParts([{ payload: attempt === 1 ? 'remind' : last }]);
-        return attempt === 1 ? Outcome.sleep('1h') : 'done';
-      },
-    }));
-    const run = await submit(job);
-    await lts.advance('1h');
-    expect([await stateOf(run), effects, await lts.logs(run.instance_id)]).toEqual([state, ['remind'], lines]);
-  });
-
   it('by Postpone keeps its key until its parts have ended', async () => {
     const { lts, effects, submit } = await scene(() => ({
       work: async ({ addParts, scheduledTime }) => {
@@ -201,15 +185,16 @@ it.each([
   expect(await lts.logs(id)).toEqual(warnings.map((each) => expect.stringMatching(each)));
 });
 
-it('a run that reads the truncated result of a part gets a warning', async () => {
+it('a run that reads the truncated result of a shard gets a warning', async () => {
   const { lts, submit, stateOf, effects } = await scene((done) => ({
-    list: () => 'customer '.repeat(10_000),
-    bill: async ({ addParts, waitForParts }) => {
-      await addParts([{ type: 'list' }]);
-      for await (const { result } of (await waitForParts()).results()) done.push(result.slice(0, 8));
+    bill: {
+      run: () => 'customer '.repeat(10_000),
+      after: async (_context, shards) => {
+        for await (const { result } of shards.results()) done.push(result.slice(0, 8));
+      },
     },
   }));
-  const run = await submit({ type: 'bill' });
+  const run = await submit({ type: 'bill', sharding: { count: 1 } });
   expect([await stateOf(run), effects]).toEqual(['SUCCEEDED', ['customer']]);
   expect(await lts.logs(run.instance_id)).toEqual([expect.stringContaining('truncated at 64 KiB')]);
 });

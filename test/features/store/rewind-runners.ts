@@ -15,11 +15,16 @@ export const runners: Runners = {
     return `${job.taskId} ${fencingToken}`;
   },
   /** Adds three parts once the file in its payload exists, and appends their number of results to that file. */
-  sum: async ({ job, signal, addParts, waitForParts }: RunnerContext) => {
+  sum: async ({ job, signal, runParts }: RunnerContext) => {
     await opened(job.text(), signal);
-    await addParts([1, 2, 3].map(() => ({ type: 'stubborn', payload: job.extParams['partsGate'] ?? '' })));
     let succeeded = 0;
-    for await (const part of (await waitForParts()).results()) if (part.succeeded) succeeded++;
+    for await (const part of (
+      await runParts(
+        'parts',
+        [1, 2, 3].map((n) => ({ name: String(n), type: 'stubborn', payload: job.extParams['partsGate'] ?? '' })),
+      )
+    ).results())
+      if (part.succeeded) succeeded++;
     appendFileSync(job.text(), `${succeeded}\n`);
   },
 };

@@ -186,9 +186,11 @@ describe('settle', () => {
     const results: string[] = [];
     const runners = {
       part: () => delay(10, 'one'),
-      default: async ({ addParts, waitForParts, log }) => {
-        await addParts([{ type: 'part' }, { type: 'part' }]);
-        await waitForParts();
+      default: async ({ runParts, log }) => {
+        await runParts('parts', [
+          { name: 'a', type: 'part' },
+          { name: 'b', type: 'part' },
+        ]);
         await delay(30);
         for (let n = 0; n < 50; n++) await delay(0, log.info(`line ${n}`));
         return 'sum';

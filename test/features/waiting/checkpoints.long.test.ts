@@ -17,7 +17,7 @@ const note = (...words) => appendFileSync(process.env.NOTES, words.join(' ') + '
 export const runners = {
   'add-once': async ({ checkpoint, addParts, save }) => {
     if (checkpoint === 'added') return 'nothing is left to add';
-    await addParts([{ type: 'fail' }]);
+    await addParts([{ name: '1', type: 'fail' }]);
     await save('added');
     await new Promise(() => undefined);
   },

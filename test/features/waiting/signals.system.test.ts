@@ -7,9 +7,8 @@ import { type RestartableScene, restartableScene, task } from '../../harness/pla
 function shop(): Promise<RestartableScene> {
   return restartableScene((effects) => ({
     order: ({ signals }) => (signals.paid === undefined ? Outcome.sleep('3d') : void effects.push('ship')),
-    parent: async ({ job, addParts, waitForParts }) => {
-      await addParts([job.json()]);
-      await waitForParts();
+    parent: async ({ job, runParts }) => {
+      await runParts('parts', [{ ...job.json<object>(), name: 'part' }]);
       if (effects.length === 0) effects.push('ship');
     },
   }));

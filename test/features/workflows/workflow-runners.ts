@@ -9,11 +9,10 @@ export const runners = {
     while (shard.index === 1 && !signal.aborted && !existsSync(process.env.GO))
       await new Promise((resolve) => setTimeout(resolve, 20));
   },
-  map: async ({ addParts, waitForParts }) => {
+  map: async ({ runParts }) => {
     note('map');
-    await addParts([1, 2].map((n) => ({ type: 'square', payload: String(n) })));
     let sum = 0;
-    for await (const { result } of (await waitForParts()).results()) sum += Number(result);
+    for await (const { result } of (await runParts('parts', [1, 2].map((n) => ({ name: String(n), type: 'square', payload: String(n) })))).results()) sum += Number(result);
     return sum;
   },
   square: ({ job }) => { note('square ' + job.text()); return Number(job.text()) ** 2; },

@@ -64,9 +64,10 @@ export const runners: Runners = {
   thread: { run: (context) => work(context, 'a'), thread: true },
   stream: stream({ fetch: openItems, process: (item, context) => work(context, item), key: (item) => item }),
   map: (context) => context.addParts(partsOf(context, ['a', 'b'])),
+  /** Does the unit b itself, after its part a. */
   'map-reduce': async (context) => {
-    await context.addParts(partsOf(context, ['a', 'b']));
-    return lastOf(await context.waitForParts());
+    await context.runParts('units', partsOf(context, ['a']));
+    return work(context, 'b');
   },
   'shard-reduce': { run: (context) => work(context), after: (_, shards) => lastOf(shards) },
   framed: {
@@ -76,19 +77,23 @@ export const runners: Runners = {
   },
   /** Adds a second part after the end of the first, and returns without waiting for it. */
   'map-twice': async (context) => {
-    await context.addParts(partsOf(context, ['first']));
-    await context.waitForParts();
+    await context.runParts('first', partsOf(context, ['first']));
     await context.addParts(partsOf(context, ['second']));
   },
   /** Finds nothing left to add in a later attempt. */
   'map-once': (context) => (context.attempt === 1 ? context.addParts(partsOf(context, ['a'])) : 'nothing is open'),
   /** Adds a part that adds the parts a and b. */
   'map-deep': (context) => context.addParts(partsOf(context, ['middle'], 'map')),
-  /** Adds a part for each name in its payload, or without a name for null. Returns the names of their results. */
-  'map-names': async ({ job, addParts, waitForParts }) => {
-    await addParts(job.json<(string | null)[]>().map((name) => ({ type: 'nothing', name: name ?? undefined })));
-    return namesOf(await waitForParts());
-  },
+  /** Runs a part for each name in its payload. Returns the names of their results. */
+  'map-names': async ({ job, runParts }) =>
+    namesOf(
+      await runParts(
+        'names',
+        job.json<string[]>().map((name) => ({ type: 'nothing', name })),
+      ),
+    ),
+  /** Returns the names of the results of its shards. */
+  'shard-names': { run: () => undefined, after: (_, shards) => namesOf(shards) },
   echo: ({ job }) => job.text(),
   /** Works in the attempt after its sleep, whose length is the payload. */
   sleeper: async (context) => {

@@ -1,4 +1,4 @@
-import { unconfirmedPhaseIn, withoutMarks } from '../../../../shared/workflow/replay-mark.js';
+import { hasReplayMark, withoutMarks } from '../../../../shared/workflow/replay-mark.js';
 import { demandsChunks, demandsPeriods } from '../placement-rule.js';
 import { endCauseOf } from '../../../../shared/job/ends/older-ends.js';
 import { outcomeOf } from './codes.js';
@@ -80,7 +80,7 @@ export function toInstanceRow(
   if (data.isAsleep) row.isAsleep = true;
   const hookMark = data.checkpoint && hookMarkIn(data.checkpoint);
   if (hookMark) row.hookMark = hookMark;
-  if (data.checkpoint && unconfirmedPhaseIn(data.checkpoint) > 0) row.hasReplayMark = true;
+  if (data.checkpoint && hasReplayMark(data.checkpoint)) row.hasReplayMark = true;
   return Object.assign(
     row,
     namesOf(data.taskId, data.scheduledAt),

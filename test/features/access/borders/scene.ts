@@ -242,9 +242,8 @@ export class Scene {
     return {
       echo,
       fail: (context) => Promise.reject(new DoNotRetry(echo(context))),
-      parts: async ({ addParts, waitForParts }) => {
-        await addParts([{ name: 'part', type: 'echo' }]);
-        await waitForParts();
+      parts: async ({ runParts }) => {
+        await runParts('parts', [{ name: 'part', type: 'echo' }]);
       },
       stay: ({ job, instanceId, fencingToken, signal }) => {
         this.staying.set(job.taskId, { instance_id: instanceId, fencing_token: fencingToken });

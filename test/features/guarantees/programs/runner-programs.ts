@@ -76,13 +76,11 @@ export const runnerPrograms: Programs = {
   },
   'rent-for-open-flats': {
     runners: ({ act, records }) => ({
-      'rent-for-open-flats': async ({ addParts, waitForParts }) => {
-        await addParts(partsFor('meter', flats));
+      'rent-for-open-flats': async ({ runParts }) => {
         const open: string[] = [];
-        for await (const { name, result } of (await waitForParts()).results())
-          if (name.startsWith('meter') && !records.effects.includes(`debit ${result}`)) open.push(result);
-        await addParts(partsFor('debit', open));
-        await waitForParts();
+        for await (const { result } of (await runParts('meters', partsFor('meter', flats))).results())
+          if (!records.effects.includes(`debit ${result}`)) open.push(result);
+        await runParts('debits', partsFor('debit', open));
         await act('close the month');
       },
       meter: ({ job }) => job.text(),
@@ -90,25 +88,11 @@ export const runnerPrograms: Programs = {
     }),
     effects: [eachFlat('debit'), 'close the month'],
     deployAt: 'debit west',
-    warning: /adds only unfinished work/,
-  },
-  'first-line-of-a-long-part': {
-    runners: ({ act }) => ({
-      'first-line-of-a-long-part': async ({ addParts, waitForParts }) => {
-        await addParts([{ type: 'audit' }]);
-        for await (const { result } of (await waitForParts()).results()) await act(`post ${result.split('\n')[0]}`);
-      },
-      audit: async () => (await act('audit'), `passed\n${'checked an entry\n'.repeat(9_000)}`),
-    }),
-    effects: ['audit', 'post passed'],
-    deployAt: 'audit',
-    warning: /truncated at 64 KiB/,
   },
   'drafts-before-a-sleep': {
     runners: ({ act, Outcome }) => ({
-      'drafts-before-a-sleep': async ({ addParts, waitForParts, signals }) => {
-        await addParts(flats.map((payload) => ({ type: 'draft', payload })));
-        await waitForParts();
+      'drafts-before-a-sleep': async ({ runParts, signals }) => {
+        await runParts('drafts', partsFor('draft', flats));
         return 'signed' in signals ? act('send the leases') : Outcome.sleep();
       },
       draft: ({ job }) => act(`draft ${job.text()}`),
@@ -120,7 +104,6 @@ export const runnerPrograms: Programs = {
     },
     effects: [eachFlat('draft'), 'send the leases'],
     deployAt: 'draft south',
-    warning: /from before the sleep/,
   },
   'shards-with-a-summary': {
     runners: ({ act }) => ({

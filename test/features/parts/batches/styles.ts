@@ -1,4 +1,5 @@
 /** The runners of `rows.ts`, as a module for `lts task-tracker`. */
+import { once } from 'node:events';
 import {
   DoNotRetry,
   durable,
@@ -8,18 +9,21 @@ import {
   type RunnerContext,
   type Runners,
 } from '../../../../services/task-tracker/index.js';
-import {
-  Billing,
-  charges,
-  customers,
-  type Item,
-  meters,
-  numbered,
-  parts,
-  recordsOf,
-  workRunners,
-} from '../waits/styles.js';
+import { Records } from '../../../harness/programs/records.js';
 import type { rows } from './rows.js';
+
+type Item = { name: string; result: string };
+
+const recordsOf = (task: string): Records => new Records(process.env['TEST_RECORDS'] ?? '', task);
+const itemsOf = (...names: string[]): Item[] => names.map((name) => ({ name, result: name }));
+const customers = itemsOf('ann', 'bob', 'cy');
+const parts = (type: string, items: Item[]): NamedPart[] =>
+  items.map(({ name, result }) => ({ name: `${type}-${name}`, type, payload: result }));
+const charges = (items: Item[]): NamedPart[] => parts('charge', items);
+const numbered = (items: Item[]): NamedPart[] => charges(items.map((item, at) => ({ ...item, name: String(at) })));
+const meters = parts('meter', customers);
+const unpaid = ({ rootTaskId }: Context, items: Item[]): Item[] =>
+  items.filter(({ name }) => !recordsOf(rootTaskId).has(`charge-${name}`));
 
 type Context = Pick<RunnerContext, 'runParts' | 'rootTaskId'>;
 
@@ -43,8 +47,7 @@ function* takeRows({ rootTaskId }: Context): Iterable<NamedPart> {
 
 const styles: Record<keyof typeof rows, Runner> = {
   replaysAll: async (context) => charge(context, await measure(context)),
-  givesOpen: async (context) =>
-    total(context, await charge(context, new Billing(context).unpaid(await measure(context)))),
+  givesOpen: async (context) => total(context, await charge(context, unpaid(context, await measure(context)))),
   marksAsTaken: async (context) => total(context, await run(context, 'charge', takeRows(context))),
   skipsPhase: async (context) => {
     await measure(context);
@@ -94,11 +97,31 @@ const styles: Record<keyof typeof rows, Runner> = {
     ),
   // The fault comes with the new code.
   movesToBatches: async (context) => {
-    const former = new Billing(context);
-    return recordsOf('bank').has('open')
-      ? styles.savesAndSums(context)
-      : former.wait(numbered(await former.readAndSave()));
+    if (recordsOf('bank').has('open')) return styles.savesAndSums(context);
+    const items = await measure(context);
+    await context.addParts(numbered(items));
+    return run(context, 'charge', numbered(items));
   },
 };
 
-export const runners: Runners = { ...styles, ...workRunners, region: ({ addParts }) => addParts(charges(customers)) };
+/** Returns a transaction id after the customer, so that a charge of a charge has new content. */
+const book: Runner = async ({ job, rootTaskId, signal }) => {
+  const [records, bank, [customer]] = [recordsOf(rootTaskId), recordsOf('bank'), job.text().split(' ')];
+  if (customer === 'bob' && !bank.has('open')) {
+    if (bank.has('declines')) throw new DoNotRetry('declined');
+    records.set('charging');
+    await once(signal, 'abort');
+    signal.throwIfAborted();
+  }
+  records.add(`${job.type} ${customer}`);
+  records.set(job.taskId);
+  return `${customer} 4711`;
+};
+
+export const runners: Runners = {
+  ...styles,
+  meter: ({ job }) => job.text(),
+  charge: book,
+  receipt: book,
+  region: ({ addParts }) => addParts(charges(customers)),
+};

@@ -118,13 +118,11 @@ const actions: Record<string, (context: RunnerContext, action: Action) => unknow
     }
     return results.join('\n');
   },
-  parts: async ({ addParts, waitForParts }, { parts, wait }) => {
-    await addParts(
-      Object.entries(parts).map(([name, part]) => ({ name, type: 'obey', payload: JSON.stringify(part) })),
-    );
-    if (!wait) return 'added';
+  parts: async ({ addParts, runParts }, { parts, wait }) => {
+    const named = Object.entries(parts).map(([name, part]) => ({ name, type: 'obey', payload: JSON.stringify(part) }));
+    if (!wait) return addParts(named).then(() => 'added');
     const results: string[] = [];
-    for await (const { name, result } of (await waitForParts()).results()) results.push(`${name}=${result}`);
+    for await (const { name, result } of (await runParts('parts', named)).results()) results.push(`${name}=${result}`);
     return results.toSorted().join();
   },
 };
