@@ -57,7 +57,7 @@ export class GatewayReports {
     return this.#report(true);
   }
 
-  /** Ignores failures: the next report follows, and trackers before 0.23.0 lack the method. */
+  /** Ignores failures: the next report follows. */
   async #report(stopped = false): Promise<void> {
     const { live, mapVersion } = this.#deps.router;
     this.#mapVersion = mapVersion;

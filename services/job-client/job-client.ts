@@ -15,7 +15,6 @@ import type { EraseJobsResponse__Output } from '../../shared/grpc/generated/lts/
 import type { RetryJobsResponse__Output } from '../../shared/grpc/generated/lts/v1/RetryJobsResponse.js';
 import type { RunNowResponse__Output } from '../../shared/grpc/generated/lts/v1/RunNowResponse.js';
 import type { GroupMaster__Output } from '../../shared/grpc/generated/lts/v1/GroupMaster.js';
-import { requireFiltered } from '../../shared/job/require-filtered.js';
 import { type Logger, loggerOf } from '../../shared/log/logger.js';
 import {
   MasterLease,
@@ -350,8 +349,7 @@ export class JobClient {
   async list(filter: JobFilter = {}): Promise<ListInstancesResponse__Output> {
     this.#requireOpen();
     const request = checkJobFilter(filter);
-    const page = await callOwner(this.#deps, 'AdminService/ListInstances', request, searchTimeoutMs);
-    return requireFiltered(request, page);
+    return callOwner(this.#deps, 'AdminService/ListInstances', request, searchTimeoutMs);
   }
 
   /**

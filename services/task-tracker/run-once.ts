@@ -254,7 +254,7 @@ class RecordedCalls extends OwnerCalls {
       }))
       .toReversed();
     const failed = results.filter(({ succeeded }) => !succeeded).length;
-    return { ended: true, failed, results, next_page_token: token ? '' : 'results', room, has_job_parts: true };
+    return { ended: true, failed, results, next_page_token: token ? '' : 'results', room };
   }
 
   /** Lists all parts in these states on one page, newest first. */

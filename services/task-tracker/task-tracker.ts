@@ -292,7 +292,6 @@ export class TaskTracker {
       case 'connected':
         this.#calls.address = message.tracker;
         this.#calls.isRelayed = message.isRelayed;
-        this.#calls.holdsWaits = message.holdsWaits;
         this.#metrics.connected = true;
         return this.#connected.resolve();
       case 'disconnected':

@@ -59,6 +59,3 @@ export const calendar: CatalogKind<Calendar__Output> = {
   check,
   refersTo: { bases: 'calendar' },
 };
-
-/** First release that knows calendars of namespaces. */
-export const localCalendarsSince = '0.23.0';

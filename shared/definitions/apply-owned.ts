@@ -5,7 +5,6 @@
  * was applied yet. So a replica first claims such a group with revision 0 and then looks for a higher revision, and it
  * lists the groups to empty only after it has applied its own. Of two replicas, at least one thus sees the other.
  */
-import { releaseWith } from '../older-releases.js';
 import { LtsError } from '../errors/lts-error.js';
 import type { AppliedGroup__Output } from '../grpc/generated/lts/v1/AppliedGroup.js';
 import type { ApplyDefinitionsResponse__Output } from '../grpc/generated/lts/v1/ApplyDefinitionsResponse.js';
@@ -13,8 +12,7 @@ import type { FailureHandler } from '../grpc/generated/lts/v1/FailureHandler.js'
 import type { Job } from '../grpc/generated/lts/v1/Job.js';
 import type { RequestOf, ResponseOf, UnaryName } from '../grpc/methods.js';
 import { inNamespace } from '../namespace/names.js';
-import { requireUndoes } from '../workflow/undoes.js';
-import { checkDeclaredJobs, checkedHandlers, definitionsSince, keepEditsSince, ownerCheck } from './checks.js';
+import { checkDeclaredJobs, checkedHandlers, ownerCheck } from './checks.js';
 
 /** Checked definitions, with the full names of their groups. */
 export interface OwnedDefinitions {
@@ -54,14 +52,10 @@ export async function applyOwned(
     [...own].map((group) => [group, { jobs: jobsOf(group), failure_handlers: handlersOf(group) }]),
   );
   for (const [group, each] of declared) checkDeclaredJobs(group, each.jobs);
-  const list = async (): Promise<AppliedGroup__Output[]> => {
-    const reply = await target.call('ScheduleService/ListAppliedGroups', { owner }).catch(explainOlder);
-    if (handlers.some(({ undoes }) => undoes)) requireUndoes(reply.knows_undoes);
-    if (keepsEdits && !reply.knows_keep_edits) throw needsUpdate('keep_edits');
-    return reply.groups;
-  };
+  const list = async (): Promise<AppliedGroup__Output[]> =>
+    (await target.call('ScheduleService/ListAppliedGroups', { owner })).groups;
   const send = (request: RequestOf<'ScheduleService/ApplyDefinitions'>): Promise<ApplyDefinitionsResponse__Output> =>
-    target.call('ScheduleService/ApplyDefinitions', { ...request, owner }).catch(explainOlder);
+    target.call('ScheduleService/ApplyDefinitions', { ...request, owner });
 
   const known = await list();
   const revision = definitions.revision ?? Math.max(1, ...known.map((each) => each.revision));
@@ -85,21 +79,4 @@ export async function applyOwned(
   await apply(own);
   if (!result.superseded) await apply((await list()).map((each) => each.node_group).filter((group) => !own.has(group)));
   return result;
-}
-
-/** The refusal of `keep_edits` or PutSchedule by older servers. Without them, edits and suspensions would be lost. */
-export function needsUpdate(feature: string): LtsError {
-  return new LtsError(
-    'OLDER_TRACKER',
-    `${feature} needs all JobTrackers and gateways on version ${keepEditsSince} or newer; update them`,
-  );
-}
-
-function explainOlder(error: unknown): never {
-  if (!(error instanceof LtsError) || error.reason !== 'UNSUPPORTED') throw error;
-  throw new LtsError(
-    'OLDER_TRACKER',
-    `definitions with an owner need all JobTrackers and gateways on version ${releaseWith(definitionsSince)} or newer; update them`,
-    { cause: error },
-  );
 }

@@ -7,10 +7,6 @@ import type { Job } from '../grpc/generated/lts/v1/Job.js';
 import { isSchedule } from '../job/check-schedule.js';
 import { type FieldCheck, refuse, whole } from '../job/field-checks.js';
 
-/** First release whose JobTrackers know owners. */
-export const definitionsSince = '0.21.0';
-/** First release whose servers know `keep_edits` and PutSchedule. */
-export const keepEditsSince = '0.25.0';
 /** Maximum number of definitions of one kind that an owner has in a group. */
 export const maxDefinitions = 1_000;
 

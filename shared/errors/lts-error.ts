@@ -52,7 +52,7 @@ export class LtsError extends Error {
     this.forceReasons = options.forceReasons;
   }
 }
-shareClass(LtsError, 'LtsError', () => false);
+shareClass(LtsError, 'LtsError');
 
 /** Makes the error for a wrong field of a request or a job. */
 export function invalidField(field: string, message: string): LtsError {

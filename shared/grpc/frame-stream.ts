@@ -10,12 +10,6 @@ const maxCallAgeMs = 60_000;
 
 type Reply = { number: number; error: SubmitError__Output | null };
 
-/** The streaming and the unary form of a method. */
-export interface FrameMethods<Request, Answer> {
-  open(): ClientDuplexStream<object, Reply>;
-  unary(request: Request, deadline: number): Promise<Answer>;
-}
-
 /** A batch without a reply. */
 interface PendingBatch {
   resolve: (answer: object) => void;
@@ -35,30 +29,22 @@ interface OpenCall {
  * Sends batches to one address over a streaming call that stays open while it is in use.
  *
  * On failure: batches without a reply are rejected. Whether they were stored is unknown, so callers send the same
- * again. A node of a release without this call refuses it. From then on, each batch is a call of its own.
+ * again.
  */
 export class FrameStream<Request extends object, Answer> {
-  readonly #methods: FrameMethods<Request, Answer>;
+  readonly #openCall: () => OpenCall['call'];
   readonly #clock: Clock;
   #open: OpenCall | undefined;
-  #isSupported = true;
   #number = 0;
 
-  constructor(methods: FrameMethods<Request, Answer>, clock: Clock) {
-    this.#methods = methods;
+  constructor(openCall: () => ClientDuplexStream<object, Reply>, clock: Clock) {
+    this.#openCall = openCall;
     this.#clock = clock;
   }
 
   /** Sends a batch. Rejects with the status of the call, or of the batch. */
   async send(request: Request, limitMs: number): Promise<Answer> {
-    if (!this.#isSupported) return this.#sendUnary(request, limitMs);
-    try {
-      return (await this.#sendOn(this.#current(), request, limitMs)) as Answer;
-    } catch (error) {
-      if ((error as StatusObject).code !== status.UNIMPLEMENTED) throw error;
-      this.#isSupported = false;
-      return this.#sendUnary(request, limitMs);
-    }
+    return (await this.#sendOn(this.#current(), request, limitMs)) as Answer;
   }
 
   close(): void {
@@ -97,7 +83,7 @@ export class FrameStream<Request extends object, Answer> {
   }
 
   #start(now: number): OpenCall {
-    const call = this.#methods.open();
+    const call = this.#openCall();
     const open: OpenCall = { call, waiting: new Map(), openedAt: now, usedAt: now };
     let isServed = false;
     call.on('metadata', () => (isServed = true));
@@ -129,10 +115,6 @@ export class FrameStream<Request extends object, Answer> {
       else this.#clock.after(idleMs - idle, checkIdle, { unref: true });
     };
     this.#clock.after(idleMs, checkIdle, { unref: true });
-  }
-
-  #sendUnary(request: Request, limitMs: number): Promise<Answer> {
-    return this.#methods.unary(request, this.#clock.now() + limitMs);
   }
 }
 

@@ -11,7 +11,7 @@ export async function checkHealth(address: string, name: string, deadline: numbe
   return (await askHealth(address, name, deadline, access)).status;
 }
 
-/** The status of a service, and the reason if the node is not ready. Nodes before 0.25.0 give none. */
+/** The status of a service, and the reason if the node is not ready. */
 export interface HealthAnswer {
   status: string;
   unready: string;

@@ -58,20 +58,6 @@ export const groupLimitChecks: LimitChecks<GroupLimits> = {
   paused: flag,
 };
 
-/** Throws OLDER_TRACKER if the tracker has ignored a limit that is newer than it. */
-export function requireKeyLimits(sent: GroupLimits, stored: GroupLimits | null): void {
-  for (const [name, value] of Object.entries(sent))
-    if (
-      /^(key_|keep_|erase_after|even_starts)/.test(name) &&
-      Number(value) > 0 &&
-      stored?.[name as keyof GroupLimits] === undefined
-    )
-      throw new LtsError(
-        'OLDER_TRACKER',
-        `the JobTracker has ignored ${name}, and set the other limits; update all JobTrackers`,
-      );
-}
-
 export function noKeyToRest(runId: string): LtsError {
   return new LtsError('INVALID_ARGUMENT', `run ${runId} has no key that could rest; give its job a limit_key`);
 }

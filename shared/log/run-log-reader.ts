@@ -9,8 +9,6 @@ export type ReadLine = Omit<LogLine__Output, 'tail_number' | 'drop_through'>;
 export class RunLogReader {
   readonly #readPage: (pageToken: string) => Promise<ListLogsResponse__Output>;
   #pageToken: string;
-  /** Number of the known lines after the token. Servers before 0.25.0 give no cursors, so their last page is read again. */
-  #knownLines = 0;
   /** The highest tail number that was read, by attempt. */
   readonly #readThrough = new Map<number, number>();
 
@@ -24,11 +22,9 @@ export class RunLogReader {
   async *newLines(): AsyncGenerator<ReadLine> {
     for (;;) {
       const { lines, next_page_token: next } = await this.#readPage(this.#pageToken);
-      for (const line of lines.slice(this.#knownLines)) yield* this.#asRead(line);
+      for (const line of lines) yield* this.#asRead(line);
       const isLastPage = next === '' || next === this.#pageToken;
-      const token = isLastPage ? lines.at(-1)?.cursor : next;
-      this.#knownLines = token ? 0 : lines.length;
-      this.#pageToken = token || this.#pageToken;
+      this.#pageToken = isLastPage ? (lines.at(-1)?.cursor ?? this.#pageToken) : next;
       if (isLastPage) return;
     }
   }

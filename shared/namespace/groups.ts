@@ -1,12 +1,9 @@
-import { releaseWith } from '../older-releases.js';
 import { groupsOfEntry, type NamedKind } from '../catalog/kinds.js';
 import type { Job } from '../grpc/generated/lts/v1/Job.js';
 import { refuse, type Values } from '../job/field-checks.js';
 import { fieldsWhere } from '../job/job-fields.js';
 import { withJobs } from '../workflow/with-jobs.js';
 import { inNamespace, namespaceOf } from './names.js';
-import { localCalendarsSince } from '../catalog/calendar.js';
-import { LtsError } from '../errors/lts-error.js';
 
 const maxGroupLength = 64;
 
@@ -57,15 +54,6 @@ export function calendarInNamespace<Entry extends { name: string; value: Values 
 ): Entry {
   const name = inNamespace(namespace, entry.name);
   return name === entry.name ? entry : { ...entry, name, value: { ...entry.value, local: true } };
-}
-
-/** Throws OLDER_TRACKER unless the answer to a dry run shows that the servers know local calendars. */
-export function requireLocal({ local }: { local: boolean }): void {
-  if (local) return;
-  throw new LtsError(
-    'OLDER_TRACKER',
-    `a calendar of a namespace needs all JobTrackers and gateways on version ${releaseWith(localCalendarsSince)} or newer; update them`,
-  );
 }
 
 /** The namespace in which an entry reads calendars: that of all its groups, or without groups that of its name. */

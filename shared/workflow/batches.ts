@@ -18,9 +18,6 @@ export function isJobPart(
   return part?.step === true && batchOf(part) !== undefined;
 }
 
-export const batchesSince = '0.24.0';
-/** First release that has such parts, and `max_parallel`. */
-export const jobPartsSince = '0.25.0';
 export const maxParallelParts = 1_000;
 
 /** The origin of shards and of the parts of `addParts`. It tells a name such as 3 from the position of an unnamed part. */

@@ -1,19 +1,6 @@
 /** The field `undoes`, by which a step or a failure handler declares that it takes back earlier work. */
-import { LtsError } from '../errors/lts-error.js';
 import type { Step } from '../grpc/generated/lts/v1/Step.js';
 import { withFollowers } from './order-steps.js';
-
-/** First release whose JobTrackers know the field. */
-export const undoesSince = '0.24.0';
-
-/** Throws OLDER_TRACKER unless the servers have confirmed that they keep the field of a failure handler. */
-export function requireUndoes(isConfirmed: boolean | undefined): void {
-  if (isConfirmed) return;
-  throw new LtsError(
-    'OLDER_TRACKER',
-    `a failure handler with undoes needs all JobTrackers and gateways on version ${undoesSince} or newer; update them`,
-  );
-}
 
 /** Whether a step can begin after the failure of one of the matching steps. */
 export function followsFailure(

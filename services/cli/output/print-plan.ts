@@ -5,7 +5,7 @@ import { describeRow } from '../../../shared/rerun/plan-words.js';
 import { englishPlan } from '../../../shared/rerun/english-plan.js';
 import type { Output } from './output.js';
 
-/** Prints a plan to standard error. Servers before 0.24.0 send only warnings. */
+/** Prints a plan to standard error, or the warnings if there is no plan. */
 export function printPlan(
   output: Output,
   { plan = [], warnings = [] }: { plan?: PlanRow[]; warnings?: string[] },

@@ -30,7 +30,7 @@ function compressedEvent(index: number, { blocks }: Answer): Buffer {
  * of its call.
  */
 export function sendEvents(context: Context, { caller, callers, polls, prefetcher, clock }: EventDeps): Response {
-  const { watch = '', at = '', patches } = context.req.query();
+  const { watch = '', at = '' } = context.req.query();
   const watched = readWatched(watch);
   prefetcher.record(caller, at, watched);
   context.header('X-Accel-Buffering', 'no');
@@ -63,8 +63,7 @@ export function sendEvents(context: Context, { caller, callers, polls, prefetche
       for (const [index, latest] of unsent) {
         unsent.delete(index);
         const seen = latest.after(sent.get(index));
-        // A page that has been open since an earlier release does not ask for patches.
-        if (patches !== undefined) sent.set(index, latest);
+        sent.set(index, latest);
         await stream.write(isCompressed ? compressedEvent(index, seen) : `event: ${index}\ndata: ${seen.text}\n\n`);
       }
       if (unsent.size > 0 || stream.aborted) continue;

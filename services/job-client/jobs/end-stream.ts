@@ -1,4 +1,4 @@
-import { type ClientDuplexStream, status, type StatusObject } from '@grpc/grpc-js';
+import type { ClientDuplexStream } from '@grpc/grpc-js';
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
 import type { WatchEndsRequest } from '../../../shared/grpc/generated/lts/v1/WatchEndsRequest.js';
 import type { WatchEndsResponse__Output } from '../../../shared/grpc/generated/lts/v1/WatchEndsResponse.js';
@@ -13,8 +13,8 @@ type Done = (instance: Instance__Output | undefined) => void;
 
 /** Time without waits after which the call is ended. An open one keeps the process alive. */
 const idleMs = 2_000;
-/** Time until the next call after one has broken, and after a node did not know the method. */
-const pauseMs = { broken: 1_000, unknown: 60_000 };
+/** Time until the next call after one has broken. */
+const pauseMs = 1_000;
 /** Heartbeat periods without a frame after which a call counts as broken. A proxy answers pings for a dead node too. */
 const maxSilentPeriods = 3;
 
@@ -88,7 +88,7 @@ export class EndStream {
     const call = this.#start();
     let silentPeriods = 0;
     this.#watchdog = every(this.#clock, endsHeartbeatMs, () => {
-      if (++silentPeriods >= maxSilentPeriods) this.#end(pauseMs.broken);
+      if (++silentPeriods >= maxSilentPeriods) this.#end(pauseMs);
     });
     call.on('data', ({ instances, refusals }: WatchEndsResponse__Output) => {
       silentPeriods = 0;
@@ -96,8 +96,8 @@ export class EndStream {
       for (const { instance_id: id } of refusals) this.#settle(id, undefined);
       this.#endWhenIdle();
     });
-    const onOver = (why?: StatusObject): void => {
-      if (this.#call === call) this.#end(why?.code === status.UNIMPLEMENTED ? pauseMs.unknown : pauseMs.broken);
+    const onOver = (): void => {
+      if (this.#call === call) this.#end(pauseMs);
     };
     return call.on('error', onOver).on('end', onOver);
   }

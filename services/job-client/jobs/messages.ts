@@ -94,19 +94,13 @@ export class Messages {
 
   /** Resolves with undefined if no live run takes the message. */
   async #sendIfLive(request: SendMessageRequest): Promise<SendMessageResponse__Output | undefined> {
-    let reply: SendMessageResponse__Output;
     try {
-      reply = await this.#sendWithBackoff(request);
+      return await this.#sendWithBackoff(request);
     } catch (error) {
       const { reason } = toLtsError(error);
       if (reason === 'INSTANCE_NOT_FOUND' || reason === 'NOT_CHANGEABLE') return undefined;
       throw error;
     }
-    if (reply.has_checked_type) return reply;
-    throw new LtsError(
-      'OLDER_TRACKER',
-      `run ${reply.instance_id} has the message, but may end without it: sendOrStart needs JobTrackers and gateways of 0.25.0`,
-    );
   }
 
   /** The first message of each run makes the tracker search earlier runs, so a burst for many tasks must take turns. */

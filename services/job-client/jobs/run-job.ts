@@ -35,7 +35,7 @@ export class JobFailed extends Error {
     this.instance = instance;
   }
 }
-shareClass(JobFailed, 'JobFailed', () => false);
+shareClass(JobFailed, 'JobFailed');
 
 export interface RunJobDeps {
   submit(job: JobInput): Promise<SubmitResult__Output>;

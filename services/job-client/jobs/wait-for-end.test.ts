@@ -67,12 +67,3 @@ it('moves the waits of a broken stream to the next one without a flood of polls'
   await node.clock.advance(3_000);
   expect([node.polls.peak, node.watched.size]).toEqual([100, 500]);
 });
-
-it('polls the last of many waits at a node without streams', async () => {
-  const node = new Node();
-  await node.waitFor(300);
-  node.ended.add('run-299');
-  node.calls[0]?.emit('error', { code: status.UNIMPLEMENTED });
-  for (let i = 0; i < 50 && node.answered.length === 0; i++) await node.clock.advance(1_000);
-  expect(node.answered).toEqual(['run-299']);
-});

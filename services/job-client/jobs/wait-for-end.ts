@@ -49,7 +49,7 @@ export async function readInstance(
 /**
  * Waits for runs to end on one stream for each owner. This needs no receiver, and the next owner of the group knows the
  * answer too. Whenever a stream refuses a run or breaks, a poll finds the owner or the error, and the run goes to a stream
- * again. Older trackers have no such stream, so they only get polls.
+ * again.
  */
 export class EndWaiter {
   readonly #deps: CallDeps;
@@ -84,7 +84,7 @@ export class EndWaiter {
         const { reason } = toLtsError(error);
         if (reason === 'INSTANCE_NOT_FOUND' ? !isStored && ++misses >= maxMisses : !isRetryable(reason)) throw error;
       }
-      // Older trackers do not support long polls and answer at once.
+      // A poll that is not held, or that fails, ends at once.
       const leftMs = backoffMs(tries, firstPauseMs, maxPauseMs) - (clock.monotonic() - askedAt);
       if (leftMs > 0) await clock.sleep(leftMs, signal);
     }

@@ -4,7 +4,7 @@ import type { ListKeysRequest } from '../../../shared/grpc/generated/lts/v1/List
 import type { ListKeysResponse__Output } from '../../../shared/grpc/generated/lts/v1/ListKeysResponse.js';
 import { type FieldCheck, flag, type Values } from '../../../shared/job/field-checks.js';
 import { groupCheck, limitKeyCheck, requiredKeyCheck } from '../../../shared/job/job-names.js';
-import { groupLimitChecks, keyLimitChecks, noLimit, requireKeyLimits } from '../../../shared/job/limit-fields.js';
+import { groupLimitChecks, keyLimitChecks, noLimit } from '../../../shared/job/limit-fields.js';
 import { type CallDeps, callOwner } from '../discover/call-owner.js';
 import { checkRequest } from '../jobs/check-requests.js';
 
@@ -84,7 +84,6 @@ export class Limits {
     const { node_group: group, ...limits } = checkChange(change, groupLimitChecks, {});
     const request = { node_group: group as string, limits };
     const answer = await callOwner(this.#deps, 'AdminService/SetGroupLimits', request, this.#timeoutMs);
-    requireKeyLimits(limits, answer.limits);
     return answer.limits ?? {};
   }
 

@@ -112,7 +112,7 @@ export class DatabaseRelay {
     }
   };
 
-  /** Ignores a failure: the next report follows, and trackers before 0.25.0 lack the method. */
+  /** Ignores a failure: the next report follows. */
   async #report(place: string, refused: number, oldestAgeMs: number): Promise<void> {
     const request = { database: place.slice(-200), refused, oldest_age: oldestAgeMs };
     await callOwner(this.#client, 'AdminService/ReportRelay', request, callTimeoutMs).catch(() => undefined);

@@ -4,7 +4,7 @@ import type { Calendar } from '../../../shared/grpc/generated/lts/v1/Calendar.js
 import type { PreviewCalendarResponse__Output } from '../../../shared/grpc/generated/lts/v1/PreviewCalendarResponse.js';
 import type { PutCatalogEntryResponse__Output } from '../../../shared/grpc/generated/lts/v1/PutCatalogEntryResponse.js';
 import type { RequestOf, ResponseOf, UnaryName } from '../../../shared/grpc/methods.js';
-import { calendarInNamespace, requireLocal } from '../../../shared/namespace/groups.js';
+import { calendarInNamespace } from '../../../shared/namespace/groups.js';
 import { inNamespace } from '../../../shared/namespace/names.js';
 import { type CallDeps, callOwner } from '../discover/call-owner.js';
 
@@ -35,7 +35,6 @@ export class Calendars {
     const checked = { name: given, value: checkedEntry(kindNamed('calendar'), given, fields) };
     const { name, value } = calendarInNamespace(this.#deps.namespace ?? '', checked);
     const request = { name, value: { calendar: value } };
-    if (value['local']) requireLocal(await this.#call('CatalogService/PutCatalogEntry', { ...request, dry_run: true }));
     return this.#call('CatalogService/PutCatalogEntry', request);
   }
 

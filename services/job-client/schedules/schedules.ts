@@ -11,10 +11,8 @@ import type { SuspendScheduleResponse__Output } from '../../../shared/grpc/gener
 import type { TriggerScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/TriggerScheduleResponse.js';
 import type { RequestOf, ResponseOf, UnaryName } from '../../../shared/grpc/methods.js';
 import { voidSettings } from '../../../shared/job/warnings/void-settings.js';
-import { requireFiltered } from '../../../shared/job/require-filtered.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { newId } from '../../../shared/ids.js';
-import { needsUpdate } from '../../../shared/definitions/apply-owned.js';
 import { checkDeclaredJobs, refuseDelay } from '../../../shared/definitions/checks.js';
 import type { PutScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/PutScheduleResponse.js';
 import { withEndlessRepeat } from '../../../shared/job/library/shorthands.js';
@@ -129,7 +127,7 @@ export class Schedules {
   /**
    * Makes the schedule exist as given, and changes nothing if it already does. Its suspension and its count stay, and so
    * does its next time unless the times change. Throws NOT_CHANGEABLE if an owner declares it or a single job has its
-   * task, and OLDER_TRACKER if the server lacks this call.
+   * task.
    */
   async put(schedule: JobInput): Promise<PutScheduleResponse__Output> {
     const job = checkJob(withEndlessRepeat(schedule), this.#submitNodeGroup);
@@ -138,9 +136,7 @@ export class Schedules {
     // A typed job has turned its delay into a time.
     const delayMs = delayOf(schedule, schedule.trigger_time);
     if (delayMs !== undefined) refuseDelay({ delay: `${delayMs}ms` });
-    const reply = await this.#call('ScheduleService/PutSchedule', { node_group, job }).catch((error: unknown) => {
-      throw error instanceof LtsError && error.reason === 'UNSUPPORTED' ? needsUpdate('schedules.put') : error;
-    });
+    const reply = await this.#call('ScheduleService/PutSchedule', { node_group, job });
     for (const warning of reply.warnings) this.#deps.warn?.(`${job.task_id}: ${warning}`);
     return reply;
   }
@@ -156,8 +152,7 @@ export class Schedules {
   /** Returns a page of schedules, by group and task. Their jobs are complete only with `with_jobs`. */
   async list(filter: ScheduleFilter = {}): Promise<ListSchedulesResponse__Output> {
     const request = checkScheduleList(filter);
-    const page = await this.#call('ScheduleService/ListSchedules', request);
-    return requireFiltered(request, page);
+    return this.#call('ScheduleService/ListSchedules', request);
   }
 
   /**
@@ -215,13 +210,11 @@ export class Schedules {
 
   /**
    * Brings a deleted schedule back until the retention ends. It returns suspended, and fires no missed time. Throws
-   * NOT_CHANGEABLE if a single job has its task, and OLDER_TRACKER if the server lacks this call.
+   * NOT_CHANGEABLE if a single job has its task.
    */
   async restore(name: ScheduleName): Promise<RestoreScheduleResponse__Output> {
     const request = checkScheduleName(name);
-    const reply = await this.#call('ScheduleService/RestoreSchedule', request).catch((error: unknown) => {
-      throw error instanceof LtsError && error.reason === 'UNSUPPORTED' ? needsUpdate('schedules.restore') : error;
-    });
+    const reply = await this.#call('ScheduleService/RestoreSchedule', request);
     for (const warning of reply.warnings) this.#deps.warn?.(`${request.task_id}: ${warning}`);
     return reply;
   }
@@ -240,10 +233,7 @@ export class Schedules {
         this.#call(name, request),
       );
     }
-    if (isDryRun || checked.sample) {
-      const preview = await dryTrigger(checked, (name, request) => this.#call(name, request));
-      if (isDryRun) return preview;
-    }
+    if (isDryRun) return dryTrigger(checked, (name, request) => this.#call(name, request));
     const request = { ...checked, instance_id: checked.instance_id || newId(this.#deps.clock.now()) };
     const name = request.node_id ? 'ScheduleService/TriggerOnNode' : 'ScheduleService/TriggerSchedule';
     return this.#call(name, request).catch((error: unknown) => {

@@ -100,12 +100,6 @@ describe('a submit stream', () => {
     expect(await Promise.all(sent)).toEqual(['failed', { results: [] }, 'failed', { results: [] }]);
   });
 
-  it('calls a node of an older release for each batch', async () => {
-    const { send } = await open(accept, false);
-    expect(await Promise.all([send('a'), send('b')])).toEqual([['a'], ['b']]);
-    expect(await send('c')).toEqual(['c']);
-  });
-
   it('answers everything before a node leaves, and opens a new call after that', async () => {
     const { send, streams } = await open(async (jobs) => {
       // The node is told to leave while it stores this one.

@@ -3,7 +3,6 @@ import type { ChangeWorkflowRequest } from '../../../shared/grpc/generated/lts/v
 import type { WorkflowChange } from '../../../shared/grpc/generated/lts/v1/WorkflowChange.js';
 import { flag, requestTime, text } from '../../../shared/job/field-checks.js';
 import { type ListedStep, listSteps } from '../../../shared/workflow/list-steps.js';
-import { throwChangeError } from '../../../shared/workflow/older-tracker.js';
 import { stepNameCheck } from '../../../shared/workflow/workflow-fields.js';
 import type { PlanRow__Output } from '../../../shared/grpc/generated/lts/v1/PlanRow.js';
 import { type CallDeps, callOwner } from '../discover/call-owner.js';
@@ -130,9 +129,7 @@ export class Workflows {
   }
 
   async #send(request: ChangeWorkflowRequest): Promise<{ plan: PlanRow__Output[] }> {
-    const reply = await callOwner(this.#deps, 'JobService/ChangeWorkflow', request, callTimeoutMs).catch(
-      throwChangeError,
-    );
+    const reply = await callOwner(this.#deps, 'JobService/ChangeWorkflow', request, callTimeoutMs);
     for (const warning of reply.warnings) this.#deps.warn?.(warning);
     return reply;
   }

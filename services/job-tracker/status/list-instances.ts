@@ -29,7 +29,6 @@ import { type JobTexts, runsWithTexts } from './titles.js';
 import { listed, withJobs } from './with-jobs.js';
 import { pageSize, pageToken } from '../../../shared/grpc/pages.js';
 import { asKey } from '../../../shared/job/names/hashed-names.js';
-import { hasNewerFilter } from '../../../shared/job/require-filtered.js';
 import { searchText } from '../../../shared/job/names/name-rule.js';
 
 export interface ListDeps {
@@ -70,14 +69,19 @@ export async function listInstances(
     instances,
     next_page_token: next,
     filtered: request.text !== '',
-    ...(hasNewerFilter(request) && { all_filters_applied: true }),
+    ...(hasRowFilter(request) && { all_filters_applied: true }),
     searched_after: isCut || rows.length === limit || !isSearch ? 0 : await arrivalAt(store, Number(next)),
   };
 }
 
 /** Whether the request has a filter that no index covers. */
 function needsScan(request: ListInstancesRequest__Output): boolean {
-  return request.cause + request.text !== '' || hasNewerFilter(request);
+  return request.cause + request.text !== '' || hasRowFilter(request);
+}
+
+function hasRowFilter(request: ListInstancesRequest__Output): boolean {
+  const { limit_key: key, failure_state: state, in_backoff: inBackoff, min_duration: minMs } = request;
+  return Boolean(key || inBackoff || minMs || (state && state !== 'FAILURE_STATE_UNSPECIFIED'));
 }
 
 /** Searches among all instances. */

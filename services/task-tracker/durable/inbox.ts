@@ -1,7 +1,6 @@
 import type { RunMessage__Output as Message } from '../../../shared/grpc/generated/lts/v1/RunMessage.js';
 import { maxSignals } from '../../../shared/job/run-state.js';
 import type { JobContext } from '../run/job-context.js';
-import { whenUpdated } from './journal-calls.js';
 
 const keyOf = ({ name, message_id: id }: Message): string => `${name}\n${id}`;
 
@@ -49,7 +48,7 @@ export class Inbox {
   async load(names: readonly string[], page_token = ''): Promise<void> {
     const { calls, signal, now, instanceId: instance_id } = this.#context;
     const [request, readAt] = [{ instance_id, names: names.length > maxSignals ? [] : [...names], page_token }, now()];
-    const reply = await whenUpdated(this.#context, () => calls.call(signal, 'JobService/ListMessages', request));
+    const reply = await calls.call(signal, 'JobService/ListMessages', request);
     const messages = reply.messages.filter((each) => names.includes(each.name) && !this.#taken.has(keyOf(each)));
     if (messages.length === 0 && reply.next_page_token !== '') return this.load(names, reply.next_page_token);
     this.#page = { names: names.join('\n'), messages };

@@ -4,7 +4,6 @@ import type { Reason } from '../../../shared/errors/reasons.js';
 import type { JournalAnswer__Output } from '../../../shared/grpc/generated/lts/v1/JournalAnswer.js';
 import type { JournalSave } from '../../../shared/grpc/generated/lts/v1/JournalSave.js';
 import type { RunMessage } from '../../../shared/grpc/generated/lts/v1/RunMessage.js';
-import type { SaveCheckpointRequest } from '../../../shared/grpc/generated/lts/v1/SaveCheckpointRequest.js';
 import { foreignCheckpointText, missingStepsText } from '../../../shared/workflow/durable/resume-journal.js';
 import { type Journal, readJournal } from '../../../shared/workflow/journal.js';
 import { type JournalChunk, wholeJournal } from '../../../shared/workflow/journal-chunks.js';
@@ -14,7 +13,6 @@ import { DoNotRetry } from '../run/outcome.js';
 
 /** Size from which the chunks of a save go into further calls. */
 const maxCallLength = 512 * 1024;
-const updatePollMs = 5_000;
 
 /** Returns all entries of the stored journal, if there is one. */
 export async function loadJournal(context: JobContext): Promise<Journal | undefined> {
@@ -31,30 +29,9 @@ export async function loadJournal(context: JobContext): Promise<Journal | undefi
         with_results: true,
       })
     ).chunks;
-  const journal = await whenUpdated(context, () => wholeJournal(stored, read));
+  const journal = await wholeJournal(stored, read);
   if (journal === undefined) throw new DoNotRetry(missingStepsText);
   return journal;
-}
-
-/** Repeats a call until the servers know it. To fail would lose the result of a step that has run. */
-export async function whenUpdated<T>(context: JobContext, call: () => Promise<T>): Promise<T> {
-  for (let tries = 0; ; tries++) {
-    try {
-      return await call();
-    } catch (error) {
-      if (!isUnsupported(error) || !context.hasCalls) throw error;
-      if (tries === 0)
-        context.log.warn(
-          'the run waits for an update: messages, and steps beyond 64 KiB, need JobTrackers and gateways of 0.24.0',
-        );
-      await context.clock.sleep(updatePollMs, context.signal);
-      context.signal.throwIfAborted();
-    }
-  }
-}
-
-function isUnsupported(error: unknown): boolean {
-  return error instanceof LtsError && error.reason === 'UNSUPPORTED';
 }
 
 /** Sends each checkpoint with the chunks and receipts that it needs. It keeps all of the attempt, for a store that goes back in time. */
@@ -62,8 +39,6 @@ export class JournalSender {
   readonly chunks: JournalChunk[] = [];
   readonly received: RunMessage[] = [];
   prefersChunks = false;
-  /** Whether the server knows only SaveCheckpoint. */
-  isOlder = false;
   readonly #context: JobContext;
   /** Numbers of the stored items, and the sequence of the last save that had any. */
   #sent = { chunks: 0, received: 0, sequence: 0 };
@@ -76,7 +51,7 @@ export class JournalSender {
   readonly #send: SendCheckpoint = async (signal, next) => {
     // Later items belong to a later checkpoint.
     const due = { chunks: this.chunks.length, received: this.received.length };
-    if (due.chunks + due.received === 0) return this.#sendAlone(signal, next());
+    if (due.chunks + due.received === 0) return void (await this.#call(signal, next()));
     for (;;) {
       const [sent, request] = [this.#sent, next()];
       const end = this.#endOfCall(due.chunks);
@@ -86,7 +61,7 @@ export class JournalSender {
         isLast ? this.received.slice(sent.received, due.received) : [],
       ];
       const save = { ...request, ...(!isLast && { value: '' }), builds_on: sent.sequence, chunks, received };
-      const { has_gap: hasGap } = await whenUpdated(this.#context, () => this.#call(signal, save));
+      const { has_gap: hasGap } = await this.#call(signal, save);
       if (hasGap) this.#sent = { chunks: 0, received: 0, sequence: 0 };
       else if (chunks.length + received.length > 0)
         this.#sent = { chunks: end, received: sent.received + received.length, sequence: Number(request.sequence) };
@@ -103,19 +78,6 @@ export class JournalSender {
     return end;
   }
 
-  async #sendAlone(signal: AbortSignal, request: SaveCheckpointRequest): Promise<void> {
-    try {
-      if (!this.isOlder) {
-        await this.#call(signal, request);
-        return;
-      }
-    } catch (error) {
-      if (!isUnsupported(error)) throw error;
-      this.isOlder = true;
-    }
-    await this.#context.calls.call(signal, 'JobService/SaveCheckpoint', request);
-  }
-
   async #call(signal: AbortSignal, save: JournalSave): Promise<JournalAnswer__Output> {
     const { calls, job } = this.#context;
     const { answers } = await calls.call(
@@ -124,7 +86,7 @@ export class JournalSender {
       { node_group: job.nodeGroup, saves: [save] },
       (reply) => {
         const { reason, message } = reply.answers[0] as JournalAnswer__Output;
-        if (reason) throw new LtsError(reason === 'OLDER_TRACKER' ? 'UNSUPPORTED' : (reason as Reason), message);
+        if (reason) throw new LtsError(reason as Reason, message);
       },
     );
     const answer = answers[0] as JournalAnswer__Output;

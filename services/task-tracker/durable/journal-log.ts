@@ -38,6 +38,6 @@ export class JournalLog {
 
   #format1Until(): Format1Until {
     const sender = this.#sender;
-    return sender === undefined ? 'ever' : sender.prefersChunks ? 'short' : sender.isOlder ? 'shortened' : 'full';
+    return sender === undefined ? 'ever' : sender.prefersChunks ? 'short' : 'full';
   }
 }

@@ -1,12 +1,11 @@
 /* `runParts`. The JobTracker knows the parts of each batch, so the worker only gives parts, waits and reads. */
-import { toLtsError } from '../../../shared/errors/lts-error.js';
 import type { BatchResult__Output } from '../../../shared/grpc/generated/lts/v1/BatchResult.js';
 import type { ReadBatchRequest } from '../../../shared/grpc/generated/lts/v1/ReadBatchRequest.js';
 import type { ReadBatchResponse__Output } from '../../../shared/grpc/generated/lts/v1/ReadBatchResponse.js';
 import { message, whole } from '../../../shared/job/field-checks.js';
 import { InvalidName, nameCheck } from '../../../shared/job/names/name-rule.js';
 import { isTruncatedResult, truncationOf } from '../../../shared/text/truncated.js';
-import { batchesSince, jobPartsSince, maxParallelParts } from '../../../shared/workflow/batches.js';
+import { maxParallelParts } from '../../../shared/workflow/batches.js';
 import { failForDeletedRun } from '../run/noted-cause.js';
 import { DoNotRetry } from '../run/outcome.js';
 import type { BatchOptions, EndedParts, PartResult, RunnerContext } from '../run/runner.js';
@@ -32,7 +31,6 @@ export class Batches {
   readonly #parts: RunParts;
   /** The window of the last call with each name. */
   readonly #windows = new Map<string, PartWindow>();
-  #supported: Page | undefined;
 
   constructor(owner: PartsOwner, calls: OwnerCalls, parts: RunParts) {
     [this.#owner, this.#calls, this.#parts] = [owner, calls, parts];
@@ -67,12 +65,9 @@ export class Batches {
       throw new DoNotRetry(
         'a part or shard cannot wait for parts; make the part with type.part(name, payload) or as_job: true, or let it return addParts(…)',
       );
-    // An older tracker might run the parts without their batch.
-    const { has_job_parts: hasJobParts } = await (this.#supported ??= this.#read(''));
     const size = Array.isArray(parts) ? parts.length : 0;
     const window = new PartWindow(maxParallel, {
       nodeGroup: this.#owner.nodeGroup,
-      requireSupport: () => requireJobParts(hasJobParts),
       waitForRoom: (limit) => this.#waitForRoom(name, { max_parallel: limit, has_more: true, size }, onFull),
     });
     this.#windows.set(name, window);
@@ -120,23 +115,9 @@ export class Batches {
     const { signal, instanceId: instance_id, nodeGroup: node_group, fencingToken: fencing_token } = this.#owner;
     const joined = this.#joinedCounts.get(batch) ?? 0;
     const request = { instance_id, node_group, fencing_token, batch, joined, ...more };
-    try {
-      const reply = await this.#calls.call(signal, 'JobService/ReadBatch', request);
-      return reply.refusal ? failForDeletedRun(signal) : reply;
-    } catch (error) {
-      if (toLtsError(error).reason !== 'UNSUPPORTED') throw error;
-      throw new Error(`runParts needs JobTrackers and gateways of ${batchesSince} or newer; update them`, {
-        cause: error,
-      });
-    }
+    const reply = await this.#calls.call(signal, 'JobService/ReadBatch', request);
+    return reply.refusal ? failForDeletedRun(signal) : reply;
   }
-}
-
-function requireJobParts(areKnown: boolean): void {
-  if (areKnown) return;
-  throw new Error(
-    `type.part, as_job and max_parallel need JobTrackers and gateways of ${jobPartsSince} or newer; update them`,
-  );
 }
 
 /** A truncated result throws when it is read, since work on a part of a list would succeed. */

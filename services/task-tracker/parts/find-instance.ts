@@ -31,15 +31,10 @@ export async function findInstance(
 
 type ListedAttempt = Attempt__Output & { endCause: EndCause | undefined };
 
-/** Lists the attempts of a run. Trackers before 0.23.0 show none to workers. */
+/** Lists the attempts of a run. */
 export async function attemptsOf(calls: OwnerCalls, signal: AbortSignal, id: string): Promise<ListedAttempt[]> {
-  try {
-    const { attempts } = await calls.call(signal, 'AdminService/ListAttempts', { instance_id: id });
-    return attempts.map((each) => ({ ...each, endCause: endCauseOf(each) }));
-  } catch (error) {
-    if (toLtsError(error).reason !== 'NOT_PERMITTED') throw error;
-    return [];
-  }
+  const { attempts } = await calls.call(signal, 'AdminService/ListAttempts', { instance_id: id });
+  return attempts.map((each) => ({ ...each, endCause: endCauseOf(each) }));
 }
 
 /** Throws any error but INSTANCE_NOT_FOUND. */

@@ -53,8 +53,6 @@ export class OwnerCalls {
   readonly clock: Clock;
   /** Reports that the owner pushes. */
   readonly news = new StepNews();
-  /** Whether the tracker of the work stream holds back waits until their signal or deadline. */
-  holdsWaits = false;
   /** Number of connections that are being opened. */
   connecting = 0;
   /** Number of runs of this worker that wait for a job in another group. */

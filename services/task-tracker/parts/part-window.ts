@@ -11,8 +11,6 @@ type Parts = Iterable<NamedPart> | AsyncIterable<NamedPart>;
 export interface PartWindowDeps {
   /** Group of the run. */
   nodeGroup: string;
-  /** Throws if the JobTrackers know neither `max_parallel` nor parts that are jobs. */
-  requireSupport: () => void;
   /** Resolves with the number of further parts that may begin, as soon as there is room for one. */
   waitForRoom: (maxParallel: number) => Promise<number>;
 }
@@ -29,7 +27,6 @@ export class PartWindow {
 
   /** Divides the parts into turns. The caller stores all parts of a turn before it asks for the next. */
   async *turnsOf(parts: Parts): AsyncIterable<AsyncIterable<NamedPart>> {
-    if (this.maxParallel > 0) this.#deps.requireSupport();
     const source = new Source(parts);
     try {
       await source.advance();
@@ -45,7 +42,6 @@ export class PartWindow {
   async *#turn(source: Source, room: number): AsyncIterable<NamedPart> {
     for (let given = 0; given < room && !source.isDone; given++) {
       const { part } = source;
-      if (isGivenAsJob(part)) this.#deps.requireSupport();
       // The proxy of each part in another group polls, so their number always has a limit.
       if (this.maxParallel === 0 && isGivenAsJob(part) && isElsewhere(part, this.#deps.nodeGroup)) {
         this.maxParallel = maxParallelParts;

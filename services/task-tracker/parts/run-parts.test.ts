@@ -5,7 +5,6 @@ import { newId } from '../../../shared/ids.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { settle, VirtualClock } from '../../../test/kit/virtual-clock.js';
 import { Outcome } from '../run/outcome.js';
-import { fittingWorkers } from '../shards/shard-nodes.js';
 import type { OwnerCalls } from './owner-calls.js';
 import type { PartsOwner } from './parts-owner.js';
 import { RunParts } from './run-parts.js';
@@ -88,14 +87,6 @@ describe('RunParts', () => {
       await expect(parts.wait()).rejects.toMatchObject({ reason: 'PARENT_OVER' });
     },
   );
-
-  it('counts a node once that an older tracker lists with two processes', async () => {
-    const { calls, owner } = open();
-    expect(await fittingWorkers({ ...owner, calls })).toEqual([
-      { nodeId: 'a', running: 2 },
-      { nodeId: 'b', running: 1 },
-    ]);
-  });
 
   it('adds parts under their names, and none of a list in which one has no name', async () => {
     const { parts, sent, instanceId } = open();

@@ -23,7 +23,7 @@ export class SaveFrames {
   /** @param isInProcess whether the tracker is in this process, where a stream would gain nothing */
   constructor(client: JobServiceClient, clock: Clock, isInProcess: boolean) {
     [this.#client, this.#clock] = [client, clock];
-    if (!isInProcess) this.#stream = new FrameStream({ open: () => client.saveStream(), unary: this.#unary }, clock);
+    if (!isInProcess) this.#stream = new FrameStream(() => client.saveStream(), clock);
   }
 
   async send({ node_group, saves }: Request, length: number, deadline: number): Promise<Response> {
@@ -54,9 +54,6 @@ export class SaveFrames {
       // The worker's token may have all the streams that it can have.
       if ((error as StatusObject).code !== status.RESOURCE_EXHAUSTED) throw error;
     }
-    return this.#unary(request, deadline);
+    return answerOf((answer) => this.#client.saveJournals(request, { deadline }, answer)) as Promise<Response>;
   }
-
-  readonly #unary = (request: Request, deadline: number): Promise<Response> =>
-    answerOf((answer) => this.#client.saveJournals(request, { deadline }, answer)) as Promise<Response>;
 }

@@ -7,7 +7,7 @@
 import { findKeptEnding, keptEndingPrefix } from '../../../shared/workflow/kept-ending.js';
 import { attemptsOf } from '../parts/find-instance.js';
 import type { JobContext } from './job-context.js';
-import { NotStarted, Outcome, type RetryWhen } from './outcome.js';
+import { Outcome, type RetryWhen } from './outcome.js';
 import type { Run } from './run.js';
 
 interface Ending {
@@ -41,15 +41,9 @@ export function keepEnding(run: Run): void {
   });
 }
 
-/**
- * Returns the outcome that an earlier attempt has kept. Undefined if the runner must be called.
- *
- * @param mustKnow whether to give the task back if the tracker shows no attempts
- */
-export async function keptEnding(context: JobContext, mustKnow = false): Promise<Outcome | undefined> {
+/** Returns the outcome that an earlier attempt has kept. Undefined if the runner must be called. */
+export async function keptEnding(context: JobContext): Promise<Outcome | undefined> {
   const attempts = await attemptsOf(context.calls, context.signal, context.instanceId);
-  if (mustKnow && attempts.length === 0)
-    throw new NotStarted('a JobTracker before 0.23.0 has taken this attempt over; the run had not begun');
   const kept = findKeptEnding(context.attempt, attempts);
   return kept && resumeEnding(context, kept.message);
 }

@@ -88,12 +88,9 @@ export class Outcome {
 }
 
 shareClass(DoNotRetry, 'DoNotRetry');
-shareClass(RetryLater, 'RetryLater', (value) => value instanceof Error && value.name === 'RetryLater' && 'at' in value);
-shareClass(Postpone, 'Postpone', () => false);
-shareClass(Outcome, 'Outcome', (value) => {
-  const { outcome, message, retryAt } = value as Partial<Record<keyof Outcome, unknown>>;
-  return typeof retryAt === 'number' && typeof message === 'string' && String(outcome).startsWith('ATTEMPT_OUTCOME_');
-});
+shareClass(RetryLater, 'RetryLater');
+shareClass(Postpone, 'Postpone');
+shareClass(Outcome, 'Outcome');
 
 /** Maximum delay. A larger number can only be a timestamp. */
 const maxDelayMs = 366 * 86_400_000;

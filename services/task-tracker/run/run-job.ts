@@ -83,12 +83,9 @@ function callRunner(run: Run, context: JobContext, perform: Perform, { runners, 
     return keptEnding(context).then((ending) => ending ?? runShards(context, toShard, steps));
   }
   const mayResume = repeats !== '' && !state?.checkpoint;
-  // A tracker before 0.23.0 that has adopted a waiting at-most-once attempt sends it again without its kept ending.
-  const mustKnow = run.facts.isAdopted === true && run.job.fields.on_worker_loss === 'ON_WORKER_LOSS_FAIL';
-  if (!(mayResume || hasParts || mustKnow) || !calls || isPart || Object.hasOwn(ownRunners, type))
-    return perform(context, run);
+  if (!(mayResume || hasParts) || !calls || isPart || Object.hasOwn(ownRunners, type)) return perform(context, run);
   return (async () => {
-    const ending = hasParts || mustKnow ? await keptEnding(context, mustKnow) : undefined;
+    const ending = hasParts ? await keptEnding(context) : undefined;
     if (ending === undefined && mayResume)
       await resumeEarlier(context, repeats, run.facts.hasWithheldCheckpoint === true);
     return ending ?? perform(context, run);

@@ -38,8 +38,6 @@ export interface TaskFacts {
   hasWithheldCheckpoint?: true;
   /** For a failure handler: whether another worker gets the job if this one cannot read its payload. */
   hasNextReader?: true;
-  /** Whether this is a later attempt that an earlier owner of the group has started. */
-  isAdopted?: true;
   /** Checkpoint and signals, if the run has any. */
   state?: RunState__Output | undefined;
   /** The mark that was stored behind the checkpoint. */

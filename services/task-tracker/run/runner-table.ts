@@ -3,7 +3,6 @@ import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
 import { runWorkflow } from '../workflow/run-workflow.js';
 import { endWait } from './end-wait.js';
 import type { JobContext } from './job-context.js';
-import { Outcome } from './outcome.js';
 import type { Run } from './run.js';
 import type { Runner, RunnerContext, Runners, RunnerWithOptions, ShardSteps } from './runner.js';
 
@@ -23,10 +22,7 @@ export interface RunnerTable {
 /** The runners that every worker has, by type. */
 export const ownRunners: Readonly<Record<string, Perform>> = {
   [builtInTypes.workflow]: (context, { job }) => runWorkflow(context as JobContext, job.fields),
-  [builtInTypes.wait]: (context, { job }) =>
-    (context as JobContext).calls.holdsWaits
-      ? endWait(job.fields, context.signals)
-      : Outcome.failed('the JobTracker is older than 0.22.0 and has not waited; upgrade it'),
+  [builtInTypes.wait]: (context, { job }) => endWait(job.fields, context.signals),
 };
 
 /** Empty runners of an agent, the only worker that may have none. */

@@ -151,12 +151,6 @@ describe('a second copy of the package', () => {
     expect(thrown(new Declined('card'))).toBe('FAILED card');
     expect([new Declined('') instanceof Declined, new DoNotRetry('') instanceof Declined]).toEqual([true, false]);
   });
-
-  it('does so too if it is older, and marks nothing', () => {
-    expect(returned({ outcome: 'ATTEMPT_OUTCOME_FAILED', message: 'no', retryAt: 0 })).toBe('FAILED no');
-    expect(thrown(Object.assign(new Error('never'), { name: 'DoNotRetry' }))).toBe('FAILED never');
-    expect(returned({ outcome: 'failed', message: 'no' })).toBe('SUCCESS {"outcome":"failed","message":"no"}');
-  });
 });
 
 describe('the time of a retry', () => {

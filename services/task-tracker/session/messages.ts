@@ -65,7 +65,7 @@ export type ToMain =
   /** Steps of workflows that run here have ended. */
   | { kind: 'steps'; steps: EndedStep__Output[] }
   /** The stream has connected. After the first such message, work can arrive. */
-  | { kind: 'connected'; tracker: string; holdsWaits: boolean; isRelayed: boolean }
+  | { kind: 'connected'; tracker: string; isRelayed: boolean }
   /** No stream to the owner is left. */
   | { kind: 'disconnected' }
   | { kind: 'log'; level: 'debug' | 'info' | 'warn' | 'error'; event: LogEvent; fields: Record<string, unknown> }

@@ -1,5 +1,4 @@
 import type { RunState__Output } from '../../../shared/grpc/generated/lts/v1/RunState.js';
-import { fencesPerEpoch } from '../../../shared/partition.js';
 import { hasReplayMark, withoutMarks } from '../../../shared/workflow/replay-mark.js';
 import { hookMarkIn } from '../../../shared/shards/hook-mark.js';
 import type { RawTask } from './work-session.js';
@@ -29,8 +28,6 @@ export interface TaskBatch {
   states?: Map<number, RunState__Output>;
   /** Kept endings by handle. Missing if no task has one. */
   keptEndings?: Map<number, string>;
-  /** Handles of the later attempts that an earlier owner has started. Missing if there is none. */
-  adopted?: Set<number>;
   /** Handles of the tasks with a withheld checkpoint. Missing if there is none. */
   withheld?: Set<number>;
   /** Handles of the tasks with `has_next_reader`. Missing if there is none. */
@@ -46,7 +43,6 @@ export class TaskBatchWriter {
   #jobBytes = 0;
   #states: TaskBatch['states'];
   #keptEndings: TaskBatch['keptEndings'];
-  #adopted: TaskBatch['adopted'];
   #withheld: TaskBatch['withheld'];
   #withNextReader: TaskBatch['withNextReader'];
 
@@ -62,7 +58,6 @@ export class TaskBatchWriter {
     if (task.kept_ending) (this.#keptEndings ??= new Map()).set(handle, task.kept_ending);
     if (task.withheld_checkpoint) (this.#withheld ??= new Set()).add(handle);
     if (task.has_next_reader) (this.#withNextReader ??= new Set()).add(handle);
-    if (task.attempt > 1 && task.fencing_token < task.epoch * fencesPerEpoch) (this.#adopted ??= new Set()).add(handle);
   }
 
   /** Finishes the batch. Its two buffers belong to it alone and can be transferred. */
@@ -93,7 +88,6 @@ export class TaskBatchWriter {
       ...(this.#keptEndings && { keptEndings: this.#keptEndings }),
       ...(this.#withheld && { withheld: this.#withheld }),
       ...(this.#withNextReader && { withNextReader: this.#withNextReader }),
-      ...(this.#adopted && { adopted: this.#adopted }),
     };
   }
 }
@@ -122,7 +116,6 @@ export function readTasks(batch: TaskBatch, take: (facts: TaskFacts, job: Buffer
       if (hasReplayMark(state.checkpoint)) facts.hasReplayMark = true;
     }
     if (batch.keptEndings !== undefined) facts.keptEnding = batch.keptEndings.get(facts.handle);
-    if (batch.adopted?.has(facts.handle)) facts.isAdopted = true;
     if (batch.withheld?.has(facts.handle)) facts.hasWithheldCheckpoint = true;
     if (batch.withNextReader?.has(facts.handle)) facts.hasNextReader = true;
     const to = numbers[at++] as number;

@@ -68,8 +68,6 @@ export class WorkSession {
   drained = false;
   /** Whether the tracker takes grants in frames of results. */
   joinsGrants = false;
-  /** Whether the tracker holds back waits until their signal or deadline. */
-  holdsWaits = false;
   closed = false;
   readonly #host: SessionHost;
   readonly #clock: Clock;
@@ -220,7 +218,6 @@ export class WorkSession {
     else if (frame.drain) host.onDrain(this, frame.drain.owner);
     else if (frame.welcome) {
       this.joinsGrants = frame.welcome.grants_in_results;
-      this.holdsWaits = frame.welcome.holds_waits;
       this.#pongedAt = this.#heardAt;
       this.#silenceMs = Math.max(frame.welcome.ping_interval * 3, 1_000);
       this.#watch.cancel();

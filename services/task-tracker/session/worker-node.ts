@@ -274,7 +274,7 @@ export class WorkerNode implements SessionHost {
     this.link.established();
     this.#isNew = false;
     const isRelayed = this.#deps.owners.relays === true;
-    this.#deps.post({ kind: 'connected', tracker: session.address, holdsWaits: session.holdsWaits, isRelayed });
+    this.#deps.post({ kind: 'connected', tracker: session.address, isRelayed });
   }
 
   onTasks(session: WorkSession, tasks: readonly RawTask[]): void {

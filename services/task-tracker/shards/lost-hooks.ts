@@ -4,7 +4,6 @@
  * stores a mark before its wait, and another before `after` (`shared/shards/hook-mark.ts`). For one without a mark, such
  * as that of an older worker, the ends of the shards decide.
  */
-import { toLtsError } from '../../../shared/errors/lts-error.js';
 import { noteCause } from '../run/noted-cause.js';
 import type { Attempt__Output } from '../../../shared/grpc/generated/lts/v1/Attempt.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
@@ -39,11 +38,10 @@ export async function waitForAfter<T>(
     await wait();
     throw lostHookError(context, 'after', lost);
   }
-  const isMarked = await context.markHook(false).then(() => true, unlessUnsupported);
+  await context.markHook(false);
   const ended = await wait();
   context.signal.throwIfAborted();
-  const begun = context.markHook(true);
-  await (isMarked ? begun : begun.catch(unlessUnsupported));
+  await context.markHook(true);
   return ended;
 }
 
@@ -72,12 +70,6 @@ async function cutAttempts({ attempt, calls, signal, instanceId }: Context): Pro
 
 function mayHaveBegun({ outcome, started_at: startedAt }: Attempt__Output): boolean {
   return outcome === 'ATTEMPT_OUTCOME_LOST' || startedAt !== 0;
-}
-
-/** No checkpoint is stored while a tracker before 0.20.0 is registered. */
-function unlessUnsupported(error: unknown): false {
-  if (toLtsError(error).reason !== 'UNSUPPORTED') throw error;
-  return false;
 }
 
 function lostHookError(

@@ -65,7 +65,7 @@ export function planShards(
   return missing.map((index) => ({ index, count, parameter: parameters[index] ?? '', node: allocated.get(index) }));
 }
 
-/** Balances the shards of one job. Only with a tracker before 0.23.0, which knows no loads, is this the last word. */
+/** Balances the shards of one job. The tracker then moves them by the loads of all jobs. */
 function balanceAlone(
   indexes: readonly number[],
   eligible: ReadonlySet<string>,

@@ -22,7 +22,6 @@ import { endingOf } from '../run/settle.js';
 import { customNodes } from './custom-allocation.js';
 import { takeOverPrepared } from './prepared-parts.js';
 import { fittingWorkers, previousNodes } from './shard-nodes.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
 
 const awayText = 'not run, because the worker is away or may not run the job';
 
@@ -92,18 +91,13 @@ async function placeInGroup(
   planned: PlannedShard[],
   last: ReadonlyMap<number, string> | undefined,
 ): Promise<PlannedShard[]> {
-  try {
-    const { shards } = await calls.call(signal, 'JobService/PlaceShards', {
-      instance_id: instanceId,
-      node_group: job.nodeGroup,
-      fencing_token: fencingToken,
-      shards: planned.map(({ index, node }) => ({ index, node_id: (last ? last.get(index) : node) ?? '' })),
-    });
-    return planned.map((shard, at) => ({ ...shard, node: shards[at]?.node_id || shard.node }));
-  } catch (error) {
-    if (error instanceof LtsError && error.reason === 'UNSUPPORTED') return planned;
-    throw error;
-  }
+  const { shards } = await calls.call(signal, 'JobService/PlaceShards', {
+    instance_id: instanceId,
+    node_group: job.nodeGroup,
+    fencing_token: fencingToken,
+    shards: planned.map(({ index, node }) => ({ index, node_id: (last ? last.get(index) : node) ?? '' })),
+  });
+  return planned.map((shard, at) => ({ ...shard, node: shards[at]?.node_id || shard.node }));
 }
 
 /** Finds the newest repeated run that has shards, and returns its first shards. */
@@ -144,7 +138,6 @@ async function broadcastHooks(
     for await (const part of parts.list(['INSTANCE_STATE_SUCCEEDED'], { instanceId: earlierRun }))
       takenOver.add(part.job?.task_id);
   const nodes = new Map(shards.map(({ index, parameter }) => [String(index), parameter]));
-  const cancelled = new Set<string>();
   const poll = async (): Promise<boolean> => {
     const waiting: { id: string; node: string; text: string }[] = [];
     for await (const { instance_id: id, job: part, ...run } of parts.list([
@@ -157,17 +150,13 @@ async function broadcastHooks(
     if (waiting.length === 0) return false;
     const presentNodes = new Set((await fittingWorkers(context)).map(({ nodeId }) => nodeId));
     for (const { id, text } of waiting.filter(({ node }) => !presentNodes.has(node))) {
-      cancelled.add(id);
       await parts.cancel(id, text, 'END_CAUSE_WORKER_AWAY');
     }
     return true;
   };
   const needsAll = earlierRun !== undefined || namedNodes(job.placement) !== undefined;
-  // Trackers before 0.23.0 do not store the message.
   const isSkipped = (part: Instance__Output): boolean =>
-    part.state === 'INSTANCE_STATE_CANCELLED' &&
-    part.attempt === 0 &&
-    (endCauseOf(part) === 'END_CAUSE_WORKER_AWAY' || cancelled.has(part.instance_id));
+    part.state === 'INSTANCE_STATE_CANCELLED' && part.attempt === 0 && endCauseOf(part) === 'END_CAUSE_WORKER_AWAY';
   return { poll, isSkipped, counts: (part) => needsAll || !isSkipped(part) };
 }
 

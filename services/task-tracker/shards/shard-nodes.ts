@@ -11,8 +11,7 @@ export async function fittingWorkers({
   instanceId,
 }: Omit<Context, 'job' | 'parts'>): Promise<(ShardWorker & { tags: string[] })[]> {
   const { nodes } = await calls.call(signal, 'AdminService/ListNodes', { may_run: instanceId });
-  // An older tracker also lists the ended process of a node that has restarted.
-  return [...new Map(nodes.map(({ node_id: nodeId, running, tags }) => [nodeId, { nodeId, running, tags }])).values()];
+  return nodes.map(({ node_id: nodeId, running, tags }) => ({ nodeId, running, tags }));
 }
 
 /** Returns which of these workers ran each shard in the previous run of the job. */

@@ -59,10 +59,7 @@ export function withGenerated(checker: Checker<unknown>, json: string, output: u
   const generated = added.filter((path) => differs(path) || isPresent(valueAt(output, path)));
   if (generated.length === 0) return json;
   const fixed = JSON.stringify(generated.reduce((root, path) => withValue(root, path, valueAt(output, path)), input));
-  // Workers before 0.25.0 restore no Date, so a payload that they can read must not gain one.
-  const plain = checker.validateAsIs(fromJson(json));
-  const needsRestoring = 'issues' in plain && plain.issues !== undefined;
-  const checked = needsRestoring ? checker.validate(fromJson(fixed)) : checker.validateAsIs(fromJson(fixed));
+  const checked = checker.validate(fromJson(fixed));
   if ('value' in checked && !checked.issues && !generated.some(differsIn(checked.value))) return fixed;
   for (const path of generated.filter((each) => !uuidForm.test(String(valueAt(output, each))))) {
     const problem = `the schema of ${checker.type} generates ${nameOf(path)} anew for each attempt; give the value to job()`;

@@ -4,11 +4,8 @@ import { applyRecord, type ChunkedJournal, chunkOf, type JournalChunk, type Jour
 
 export type JournalFields = Omit<Journal, 'lts.durable' | 'entries'>;
 
-/**
- * How long a journal keeps format 1: until it is `short` no more, until it is `full`, or for `ever`. With `shortened`, a
- * full one first loses what only people read, so that all fits that has fitted with the workers of an older server.
- */
-export type Format1Until = 'short' | 'full' | 'shortened' | 'ever';
+/** How long a journal keeps format 1: until it is `short` no more, until it is `full`, or for `ever`. */
+export type Format1Until = 'short' | 'full' | 'ever';
 
 /** Size from which records leave the checkpoint. PostgreSQL would compress a longer one at each save. */
 const maxTailBytes = 1_500;
@@ -48,7 +45,6 @@ export class JournalRecords {
       const journal: Journal = { 'lts.durable': 1, ...fields, entries: [...this.entries.values()] };
       const fits = (): boolean =>
         bytesOf(journal) <= (format1 === 'short' ? maxTailBytes : maxStateBytes - reservedBytes);
-      if (format1 === 'shortened' && !fits()) journal.entries = journal.entries.map(shortened);
       if (format1 === 'ever' || journal.entries.length === 0 || fits()) return { checkpoint: journal, chunks: [] };
       stored.tail = [...this.entries.values()];
     }
@@ -80,8 +76,4 @@ export class JournalRecords {
     if (entry && isInBackoff(entry)) this.#retrying.add(record.name);
     else this.#retrying.delete(record.name);
   }
-}
-
-function shortened({ span: _span, ...entry }: JournalEntry): JournalEntry {
-  return entry.error && entry.until !== undefined ? { ...entry, error: { message: 'see the log' } } : entry;
 }

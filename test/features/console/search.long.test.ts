@@ -1,5 +1,5 @@
 import type { Browser, Page } from 'playwright-core';
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { NewJob } from '../../../services/job-client/index.js';
 import { systemClock } from '../../../shared/time/clock.js';
 import { eventually } from '../../kit/eventually.js';
@@ -164,13 +164,9 @@ it('tells the user of the command where a text was not found', async () => {
   expect([code, err]).toEqual([0, expect.stringContaining('--payloads looks further')]);
 });
 
-it('offers no change of more than 10,000 runs, nor of what an older server lists without searching', async () => {
+it('offers no change of more than 10,000 runs', async () => {
   await page.goto(`${cluster.url}runs?text=other`);
   await page.getByRole('button', { name: 'Cancel all' }).click();
   await page.getByText('More than 10,000 fit.').waitFor();
-  await page.route('**/ListInstances', (route) => route.continue({ postData: '{}' }));
-  onTestFinished(() => page.unrouteAll());
-  await page.getByRole('button', { name: 'Cancel all' }).click();
-  await page.getByText('version 0.14.0').waitFor();
   expect(await page.locator('dialog').count()).toBe(0);
 });

@@ -1,12 +1,9 @@
 /** Runs with `on_worker_loss: FAIL` whose workers stop while they only wait for their parts. */
 import { Client } from '@grpc/grpc-js';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { WorkerSession } from '../../../services/job-tracker/dispatch/worker-session.js';
 import type { NewJob } from '../../../shared/job/new-job.js';
 import { Outcome, type Runner } from '../../../services/task-tracker/index.js';
-import { OwnerCalls } from '../../../services/task-tracker/parts/owner-calls.js';
 import { WorkerNode } from '../../../services/task-tracker/session/worker-node.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
 import { openClient } from '../../../shared/grpc/channel.js';
 import { methodNamed } from '../../../shared/grpc/contract.js';
 import type { WorkResponse__Output } from '../../../shared/grpc/generated/lts/v1/WorkResponse.js';
@@ -185,60 +182,6 @@ it.each([false, true])('a run waits for a worker that knows kept endings (tracke
   expect(JSON.stringify(await stage.during(stage.client.explain(name)))).toContain('kept_endings');
   await startBiller();
   expect([await outcome(), effects]).toEqual(['SUCCEEDED: billed', ['bill', 'x', 'y']]);
-});
-
-/** Refuses the list of attempts to workers, as a tracker of 0.22.0 with access control does. */
-function hideAttempts(): void {
-  const call = Reflect.get(OwnerCalls.prototype, 'call');
-  const spy = vi.spyOn(OwnerCalls.prototype, 'call').mockImplementation(function (this: OwnerCalls, ...args) {
-    if (args[1] === 'AdminService/ListAttempts') return Promise.reject(new LtsError('NOT_PERMITTED', 'no role'));
-    return call.apply(this, args);
-  });
-  onTestFinished(() => spy.mockRestore());
-}
-
-it('a worker that may not read the attempts does not call the runner', async () => {
-  const { stage, effects, first, startBiller, runParts, outcome } = await startBilling();
-  await stage.stop(first);
-  hideAttempts();
-  await startBiller();
-  await runParts();
-  expect([await outcome(), effects]).toEqual(['SUCCEEDED: billed', ['bill', 'x', 'y']]);
-});
-
-/** Loses the next task, and lets the next owner send it again as one of 0.22.0 does. */
-async function resendAsOlderOwner({ stage, startBiller }: Billing): Promise<void> {
-  hideAttempts();
-  const send = Reflect.get(WorkerSession.prototype, 'task');
-  const spy = vi
-    .spyOn(WorkerSession.prototype, 'task')
-    .mockImplementationOnce(() => undefined)
-    .mockImplementationOnce(function (this: WorkerSession, task) {
-      send.call(this, { ...task, kept_ending: '' });
-    });
-  onTestFinished(() => spy.mockRestore());
-  await startBiller();
-  await stage.restartTracker();
-  expect(spy.mock.calls.slice(0, 2).map(([task]) => task.attempt)).toEqual([2, 2]);
-}
-
-it('a task that an older owner sends again without its ending does not call the runner', async () => {
-  const billing = await startBilling();
-  const { stage, effects, first, runParts, outcome } = billing;
-  await stage.stop(first);
-  await resendAsOlderOwner(billing);
-  await runParts();
-  expect([await outcome(), effects]).toEqual(['SUCCEEDED: billed', ['bill', 'x', 'y']]);
-});
-
-it('a retry that an older owner sends again calls the runner once', async () => {
-  const ending: Ending = ({ retryTimes }) => (retryTimes === 0 ? Promise.reject(new Error('busy')) : 'billed');
-  const billing = await startBilling(ending, { ...atMostOnce, max_retry_times: 1 });
-  const { stage, effects, first, runParts, outcome } = billing;
-  await stage.stop(first);
-  await runParts();
-  await resendAsOlderOwner(billing);
-  expect([await outcome(), effects]).toEqual(['SUCCEEDED: billed', ['bill', 'x', 'y', 'bill']]);
 });
 
 it.each(['sleep', 'later'] as const)('after a kept %s, the loss of a worker ends the run again', async (pause) => {

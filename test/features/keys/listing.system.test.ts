@@ -1,6 +1,5 @@
 // System parts: postgres.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { requireFiltered } from '../../../shared/job/require-filtered.js';
 import { group, Suite } from '../../harness/one-process/suite.js';
 import { storesFor } from '../../kit/sized.js';
 
@@ -33,9 +32,4 @@ describe.each(storesFor('postgres'))('runs by key on %s', (store) => {
     expect(await suite.lts(...words)).toMatch(/ACCEPTED +resent, so nothing new starts; the first run is CANCELLED/);
     expect(JSON.parse(await suite.lts(...words, '-o', 'json'))).toMatchObject({ resent: true });
   });
-});
-
-it('the page of an older server does not pass for one that is filtered by key', () => {
-  expect(() => requireFiltered({ limit_key: 'a', text: 'b' }, { filtered: true })).toThrow(/version 0.25.0/);
-  expect(requireFiltered({ limit_key: '' }, { filtered: false })).toEqual({ filtered: false });
 });

@@ -1,7 +1,6 @@
 /** A sample runs a named period for one customer, and leaves it open. */
 import { expect, it } from 'vitest';
 import type { PlayedScheduler } from '../../../services/embedded/test-scheduler.js';
-import { dryTrigger } from '../../../shared/rerun/dry-trigger.js';
 import { textsOf } from '../../../shared/rerun/plan.js';
 import { eventually } from '../../kit/eventually.js';
 import { played } from '../../kit/played.js';
@@ -67,13 +66,6 @@ it('refuses a sample that would do all the work, and one without periods', async
   );
   await lts.advance('5m');
   expect(bills).toEqual(['2090-12 all']);
-});
-
-it('refuses a sample if the server does not confirm it, as those of 0.24.0 do not', async () => {
-  const reply = { period: '2090-11', work: [], runs_again_at: 0, plan: [], refusal: '', sample: false };
-  await expect(dryTrigger({ ...name, sample: true }, async () => reply)).rejects.toMatchObject({
-    reason: 'OLDER_TRACKER',
-  });
 });
 
 it('names --sample to a run with its own data for a period that is done', async () => {

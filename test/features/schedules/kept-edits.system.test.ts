@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
 import type { TestScheduler } from '../../../services/embedded/testing.js';
 import type { AppliedDefinitions, Definitions, JobInput } from '../../../services/job-client/index.js';
-import { applyOwned, type DefinitionTarget } from '../../../shared/definitions/apply-owned.js';
 import { played } from '../../kit/played.js';
 
 const name = { node_group: 'shop', task_id: 'report' };
@@ -92,25 +91,4 @@ it('a new hidden value is written with its declared address, and edits that do n
   const [change] = await apply([call('new')]);
   expect(change?.warnings).toEqual([expect.stringContaining('edits do not fit')]);
   expect((await lts.client.schedules.get(name)).job?.script).toBeFalsy();
-});
-
-it('keep_edits sends no definition to servers that would ignore it', async () => {
-  const calls: string[] = [];
-  const call = async (method: string): Promise<object> => {
-    calls.push(method);
-    return { groups: [], knows_undoes: true };
-  };
-  const definitions = {
-    owner: 'app',
-    revision: 1,
-    jobs: [],
-    handlers: [],
-    isDryRun: false,
-    prunes: true,
-    force: false,
-  };
-  await expect(
-    applyOwned({ namespace: '', call } as unknown as DefinitionTarget, { ...definitions, keepsEdits: true }),
-  ).rejects.toMatchObject({ reason: 'OLDER_TRACKER' });
-  expect(calls).toEqual(['ScheduleService/ListAppliedGroups']);
 });

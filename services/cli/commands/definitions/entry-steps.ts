@@ -6,9 +6,7 @@ import { allEntries } from '../catalog/entries.js';
 import { type Definitions, groupsIn } from './read-definitions.js';
 import type { Step } from './step.js';
 import type { Values } from '../../../../shared/job/field-checks.js';
-import { requireLocal } from '../../../../shared/namespace/groups.js';
 import { inNamespace, namespaceOf, withoutNamespace } from '../../../../shared/namespace/names.js';
-import { requireUndoes } from '../../../../shared/workflow/undoes.js';
 
 /**
  * Compares the entries of a kind with those of the files. `unwanted` deletes the stored ones that the files lack, if the
@@ -80,14 +78,10 @@ async function change(
       created,
       changed_fields: fields,
       warnings,
-      local,
-      undoes,
     } = await target.call('CatalogService/PutCatalogEntry', {
       ...request,
       dry_run: true,
     });
-    if (request.value['calendar']?.['local']) requireLocal({ local });
-    if (request.value['handler']?.['undoes']) requireUndoes(undoes);
     if (!created && fields.length === 0) return { outcome: 'UNCHANGED', changes: '' };
     const run = (): Promise<unknown> => target.call('CatalogService/PutCatalogEntry', request);
     return {

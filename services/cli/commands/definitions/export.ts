@@ -115,13 +115,7 @@ async function catalogLists(
   const lists: [string, object[]][] = [];
   // Entries refer to those of earlier kinds.
   for (const kind of catalogKinds.toReversed()) {
-    const entries = await allEntries(target, kind).catch((error: unknown) => {
-      // Servers of earlier releases have no catalog.
-      if (error instanceof LtsError && error.reason === 'UNSUPPORTED') return [];
-      // Or they lack this kind.
-      if (error instanceof LtsError && error.message.includes('the catalog has no kind')) return [];
-      throw error;
-    });
+    const entries = await allEntries(target, kind);
     const values = new Map(entries.map(({ name, value }) => [name, unpacked(value).value]));
     const names = new Set(kind.name === 'calendar' ? usedCalendars(calendars, values) : []);
     for (const [name, value] of values)

@@ -40,8 +40,7 @@ export async function jobStep(given: Job, target: Target, force: boolean): Promi
   const warning = `${name.node_group}/${name.task_id} is suspended in the file, but stays active; see lts schedule suspend`;
   const warned = job.suspended === true && known.state === 'SCHEDULE_STATE_ACTIVE' && { warnings: [warning] };
   if (changes === '') return { ...step, ...warned, outcome: 'UNCHANGED', changes };
-  // Fields that the file omits are reset, but the schedule keeps its count and its suspension. Fields that neither side
-  // has are not named, because an older tracker may not know them.
+  // Fields that the file omits are reset, but the schedule keeps its count and its suspension.
   const { suspended: _suspended, ...definition } = job;
   const set = givenFields(known.job ?? {});
   const fields = changeableFields.filter((field) => field in job || field in set);

@@ -7,10 +7,7 @@ import type { Target } from '../../target.js';
 
 const [maxJobs, maxBytes] = [1_000, 2 * 1024 * 1024];
 
-/**
- * Asks what applying jobs would do, or records that they are applied. A refused call becomes the refusal of its jobs.
- * Servers before 0.23.0 say nothing.
- */
+/** Asks what applying jobs would do, or records that they are applied. A refused call becomes the refusal of its jobs. */
 export async function callUnowned(
   jobs: readonly Job[],
   isDryRun: boolean,
@@ -24,7 +21,6 @@ export async function callUnowned(
       changes.forEach((change, i) => answers.set(batch[i] as Job, change));
     } catch (error) {
       if (!(error instanceof LtsError)) throw error;
-      if (error.reason === 'UNSUPPORTED' || error.message.startsWith('owner is')) continue;
       // A token that only reads may still see a plan.
       if (isDryRun && error.reason === 'NOT_PERMITTED') continue;
       for (const job of batch) answers.set(job, { refusal: `${error.reason}: ${error.message}` });

@@ -1,6 +1,5 @@
 import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
 import type { RunMessage__Output } from '../../../../shared/grpc/generated/lts/v1/RunMessage.js';
-import { toLtsError } from '../../../../shared/errors/lts-error.js';
 import { unreadMessages } from '../../../../shared/workflow/unread-messages.js';
 import { wholeJournal } from '../../../../shared/workflow/journal-chunks.js';
 import type { Wait__Output } from '../../../../shared/grpc/generated/lts/v1/Wait.js';
@@ -70,13 +69,7 @@ export async function readDurableState(
       stored,
       async (first, last) => (await target.call('JobService/ReadJournal', { instance_id, first, last })).chunks,
     ));
-  const messages = await unreadMessages(
-    (request) => target.call('JobService/ListMessages', request),
-    instance_id,
-  ).catch((error: unknown) => {
-    if (toLtsError(error).reason === 'UNSUPPORTED') return [];
-    throw error;
-  });
+  const messages = await unreadMessages((request) => target.call('JobService/ListMessages', request), instance_id);
   return {
     ...(journal && { durable_steps: journal.entries }),
     ...(messages.length > 0 && { unread_messages: messages }),

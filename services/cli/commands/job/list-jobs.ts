@@ -3,7 +3,6 @@ import { withPartError } from '../../../../shared/problems/common-text.js';
 import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
 import type { InstanceState } from '../../../../shared/grpc/generated/lts/v1/InstanceState.js';
 import type { ListInstancesRequest } from '../../../../shared/grpc/generated/lts/v1/ListInstancesRequest.js';
-import { requireFiltered } from '../../../../shared/job/require-filtered.js';
 import { systemClock } from '../../../../shared/time/clock.js';
 import type { Column } from '../../output/columns.js';
 import type { ClientHandler } from '../../command.js';
@@ -68,7 +67,7 @@ export const listJobs: ClientHandler<ValuesOf<typeof listJobsOptions>> = async (
       async (place) => {
         const page = await target.call('AdminService/ListInstances', { ...filter, ...place });
         searchedAfter = page.searched_after;
-        return { items: requireFiltered(filter, page).instances, next_page_token: page.next_page_token };
+        return { items: page.instances, next_page_token: page.next_page_token };
       },
     );
     if (count === 0 && options.text !== undefined)

@@ -109,17 +109,9 @@ async function checkProcess({ service, pid, answer }: AskedProcess, params: Chec
   }
 }
 
-/**
- * Checks whether the node accepts work, or was asked not to. Nodes of earlier releases report only the first, as
- * JobService.
- */
-function checkReady(address: string, deadline: number, access?: string): Promise<HealthAnswer> {
-  return askHealth(address, readyService, deadline, access).catch((error: unknown) => {
-    if (error instanceof LtsError && error.reason === 'NOT_FOUND')
-      return askHealth(address, 'lts.v1.JobService', deadline, access);
-    throw error;
-  });
-}
+/** Checks whether the node accepts work, or was asked not to. */
+const checkReady = (address: string, deadline: number, access?: string): Promise<HealthAnswer> =>
+  askHealth(address, readyService, deadline, access);
 
 const checkLive = (address: string, deadline: number, access?: string): Promise<HealthAnswer> =>
   askHealth(address, '', deadline, access);

@@ -1,7 +1,6 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import type { GroupLimits, GroupLimits__Output } from '../../../../shared/grpc/generated/lts/v1/GroupLimits.js';
-import { requireKeyLimits } from '../../../../shared/job/limit-fields.js';
 import { inNamespace } from '../../../../shared/namespace/names.js';
 import type { ClientHandler } from '../../command.js';
 import { limitFields, retentionRows } from './limit-text.js';
@@ -58,7 +57,6 @@ export async function setLimits(
   limits: GroupLimits,
 ): Promise<GroupLimits__Output | null> {
   const answer = await target.call('AdminService/SetGroupLimits', { node_group: group, limits });
-  requireKeyLimits(limits, answer.limits);
   return answer.limits;
 }
 

@@ -1,7 +1,6 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
 import type { ListSchedulesRequest } from '../../../../shared/grpc/generated/lts/v1/ListSchedulesRequest.js';
 import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.js';
-import { requireFiltered } from '../../../../shared/job/require-filtered.js';
 import { summaryOf } from '../../../../shared/schedule/lists/schedule-summary.js';
 import type { Column } from '../../output/columns.js';
 import type { ClientHandler } from '../../command.js';
@@ -43,7 +42,7 @@ export const listSchedules: ClientHandler<ValuesOf<typeof listSchedulesOptions>>
   };
   await printPages(output, { columns, limit: options.limit }, async (place) => {
     const page = await target.call('ScheduleService/ListSchedules', { ...filter, ...place });
-    return { items: requireFiltered(filter, page).schedules, next_page_token: page.next_page_token };
+    return { items: page.schedules, next_page_token: page.next_page_token };
   });
   return 'ok';
 };

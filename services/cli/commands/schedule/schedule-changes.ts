@@ -53,7 +53,7 @@ async function hiddenChanges(job: Job, target: Target): Promise<string[]> {
     });
     return paths.map((path) => `the value of ${path}`);
   } catch (error) {
-    if (error instanceof LtsError && ['NOT_PERMITTED', 'UNSUPPORTED'].includes(error.reason)) return [notShown];
+    if (error instanceof LtsError && error.reason === 'NOT_PERMITTED') return [notShown];
     throw error;
   }
 }

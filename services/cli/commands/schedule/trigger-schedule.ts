@@ -75,10 +75,7 @@ async function triggerOne(
     scheduled_time: time,
     sample: options.sample,
   });
-  if (options.dryRun || options.sample) {
-    const preview = await dryTrigger(request, (name, asked) => target.call(name, asked));
-    if (options.dryRun) return preview;
-  }
+  if (options.dryRun) return dryTrigger(request, (name, asked) => target.call(name, asked));
   return node !== undefined
     ? target.call('ScheduleService/TriggerOnNode', { ...request, node_id: node })
     : target.call('ScheduleService/TriggerSchedule', request);

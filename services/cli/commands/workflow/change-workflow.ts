@@ -2,7 +2,6 @@ import type { ValuesOf } from '../../../../shared/config/settings.js';
 import type { ChangeWorkflowRequest } from '../../../../shared/grpc/generated/lts/v1/ChangeWorkflowRequest.js';
 import type { WorkflowChange } from '../../../../shared/grpc/generated/lts/v1/WorkflowChange.js';
 import { systemClock } from '../../../../shared/time/clock.js';
-import { throwChangeError } from '../../../../shared/workflow/older-tracker.js';
 import type { PlanRow } from '../../../../shared/rerun/plan.js';
 import type { ClientCall, ClientHandler } from '../../command.js';
 import type { ExitName } from '../../exit-codes.js';
@@ -45,11 +44,10 @@ async function change(
   const preview = (force = false): Promise<{ plan: PlanRow[] }> =>
     target.call('JobService/PreviewStepRetry', { ...run, step: request.step ?? '', force });
   const sent = isDryRun ? preview(request.force) : target.call('JobService/ChangeWorkflow', { ...request, ...run });
-  const reply = await sent.catch((error: unknown) =>
-    request.change === 'WORKFLOW_CHANGE_RUN_STEP'
-      ? throwWithPlan(output, error, async () => (await preview(true)).plan)
-      : throwChangeError(error),
-  );
+  const reply = await sent.catch((error: unknown) => {
+    if (request.change !== 'WORKFLOW_CHANGE_RUN_STEP') throw error;
+    return throwWithPlan(output, error, async () => (await preview(true)).plan);
+  });
   printPlan(output, output.isJson ? { ...reply, plan: [] } : reply);
   const outcome = shortName(String(request.change), 'WORKFLOW_CHANGE');
   output.data({ instance_id: id, change: request.change, step: request.step ?? '', plan: reply.plan }, () => ({

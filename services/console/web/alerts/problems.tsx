@@ -153,13 +153,6 @@ export function Problems(props: {
   const queues = useWatch('AdminService/ListQueues', {});
   const missing = queues.data?.missing ?? [];
   const isCurrent = (found.failure ?? queues.failure) === undefined && connection.value.state !== 'away';
-  if (found.failure?.code === 'unimplemented' || found.failure?.reason === 'OLDER_TRACKER')
-    return (
-      <>
-        <MissingTrackers addresses={missing} />
-        <Doubt text={t.problem.olderServer} />
-      </>
-    );
   return (
     <>
       <MissingTrackers addresses={missing} />

@@ -83,8 +83,7 @@ function useSave(props: FormProps, draft: Values, show: (problems: Problem[]) =>
     else notify({ text: created || changed ? t.saved : t.nothingChanged });
   };
   const review = async (): Promise<void> => {
-    const { warnings = [], undoes } = await call('CatalogService/PutCatalogEntry', { ...request, dry_run: true });
-    if (draft['undoes'] && !undoes) throw new Error(changeTexts.undoesUnknown);
+    const { warnings = [] } = await call('CatalogService/PutCatalogEntry', { ...request, dry_run: true });
     if (kind.name === 'alert' && draft['to'] === undefined) warnings.push(changeTexts.noChannel);
     if (warnings.length === 0) return store();
     const body = warnings.map((text) => (

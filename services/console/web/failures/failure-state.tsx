@@ -7,7 +7,7 @@ import { type Cause, num, type Run } from '../state/calls.js';
 import { badStates, stateOf } from '../state/run-states.js';
 import { t } from '../texts/texts.js';
 
-/** Returns the state of a run's failure. Servers before 0.25.0 only tell whether it is repaired. */
+/** Returns the state of a run's failure. */
 export function failureStateOf({ failure_state: state, repaired }: Run): FailureState | undefined {
   return repaired ? 'REPAIRED' : (state?.replace('FAILURE_STATE_', '') as FailureState | undefined);
 }

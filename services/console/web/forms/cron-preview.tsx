@@ -12,7 +12,6 @@ import { t } from '../texts/texts.js';
 import { jobOf } from './draft.js';
 import { useForm } from './form-state.js';
 import { namespaceOf } from '../../../../shared/namespace/names.js';
-import { changeTexts } from '../texts/change-texts.js';
 import { firesWhen } from '../firing.js';
 import { isSpread, spreadOf } from '../../../../shared/schedule/spread.js';
 import { isReboot } from '../../../../shared/schedule/never.js';
@@ -47,12 +46,7 @@ export function CronPreview(): JSX.Element {
     const timer = setTimeout(() => {
       if (job.cron_expression === undefined) return show({ isFor: key });
       call('ScheduleService/PreviewSchedule', JSON.parse(key) as object).then(
-        (found) =>
-          show(
-            needsSpread && !found.spread
-              ? { isFor: key, failure: changeTexts.noSpread }
-              : { isFor: key, zone: job.time_zone ?? 'UTC', found },
-          ),
+        (found) => show({ isFor: key, zone: job.time_zone ?? 'UTC', found }),
         (error: unknown) => show({ isFor: key, failure: errorText(error) }),
       );
     }, debounceMs);

@@ -56,13 +56,13 @@ export function RunningNow(): JSX.Element {
   );
 }
 
-/** The schedules that fire next. Older trackers list them by name, which helps only if one page has them all. */
+/** The schedules that fire next. */
 export function FiresNext({
   page,
 }: {
   page: Response<'ScheduleService/ListSchedules'> | undefined;
 }): JSX.Element | null {
-  if (page === undefined || (page.filtered !== true && page.next_page_token !== undefined)) return null;
+  if (page === undefined) return null;
   const next = (page.schedules ?? [])
     .filter((schedule) => num(schedule.next_fire_time) > 0)
     .toSorted((a, b) => num(a.next_fire_time) - num(b.next_fire_time));

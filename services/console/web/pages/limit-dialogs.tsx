@@ -1,6 +1,5 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { requireKeyLimits } from '../../../../shared/job/limit-fields.js';
 import { ask } from '../components/dialog.js';
 import { TextField } from '../components/field.js';
 import { call, CallError } from '../state/call.js';
@@ -67,12 +66,11 @@ export function askGroupLimits({ node_group: name = '', limits = {} }: Queue): v
         ...Object.fromEntries(sent.map((field) => [field, limitOf(typed[field])])),
         ...flags,
       };
-      const stored = await call('AdminService/SetGroupLimits', {
+      await call('AdminService/SetGroupLimits', {
         node_group: name,
         limits: change,
         expected_limits: expected as object,
       });
-      requireKeyLimits(change, (stored.limits ?? {}) as typeof change);
       return { text: t.saved };
     },
   });

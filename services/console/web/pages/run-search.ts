@@ -3,7 +3,6 @@ import { filterOf } from '../components/run-filters.js';
 import { route } from '../state/address.js';
 import { call } from '../state/call.js';
 import { num, type Run } from '../state/calls.js';
-import { requireSearched } from '../state/find-all.js';
 
 /** Minimum runs on a page. With fewer, the search continues. */
 const minRunsOnPage = 30;
@@ -46,7 +45,6 @@ export function useContinuedSearch(first: readonly Run[], next: string, searched
           page_size: minRunsOnPage,
         });
         if (isUnmounted) return;
-        requireSearched(page, filter);
         state = {
           runs: [...state.runs, ...(page.instances ?? [])],
           next: page.next_page_token ?? '',

@@ -14,7 +14,6 @@ import { Loaded } from '../components/loaded.js';
 import { Time } from '../components/text.js';
 import { addressOf, route } from '../state/address.js';
 import type { Queue, Run } from '../state/calls.js';
-import { failIfSearchIgnored } from '../state/find-all.js';
 import { useWatch } from '../state/live.js';
 import { t } from '../texts/texts.js';
 import { type ContinuedSearch, useContinuedSearch, useHeldBackRuns } from './run-search.js';
@@ -24,7 +23,7 @@ export function Runs(): JSX.Element {
   const { query } = route.value;
   const key = query.toString();
   const filter = useMemo(() => filterOf(query), [key]);
-  const found = failIfSearchIgnored(useWatch('AdminService/ListInstances', { ...filter, page_size: 100 }), filter);
+  const found = useWatch('AdminService/ListInstances', { ...filter, page_size: 100 });
   const queues = useWatch('AdminService/ListQueues', {}).data?.queues ?? [];
   return (
     <>

@@ -3,7 +3,6 @@ import { type CsvColumn, csvTime, csvZone, saveCsv } from '../save-csv.js';
 import { stateOf } from '../components/state.js';
 import { route } from '../state/address.js';
 import { num, type Run } from '../state/calls.js';
-import { requireSearched } from '../state/find-all.js';
 
 /** Columns of the export. The headings are the contract's field names, in every language. */
 const columns: readonly CsvColumn<Run>[] = [
@@ -29,7 +28,7 @@ export function saveRuns(): void {
     name: 'runs',
     method: 'AdminService/ListInstances',
     request,
-    itemsOf: (page) => requireSearched(page, request).instances,
+    itemsOf: (page) => page.instances,
     columns,
   });
 }

@@ -182,7 +182,7 @@ function Facts({ schedule, group }: { schedule: ScheduleData; group: string }): 
 function Chain({ job }: { job: Job }): JSX.Element {
   const { node_group: group = '', task_id: task = '', followers = [], follows_all: needed = [] } = job;
   const found = useWatch('ScheduleService/ListSchedules', { node_group: group, follower: task }).data;
-  const leaders = (found?.filtered ? (found.schedules ?? []) : []).map((each) => each.job?.task_id ?? '');
+  const leaders = (found?.schedules ?? []).map((each) => each.job?.task_id ?? '');
   const lists = [
     [t.followsAll, needed],
     [t.follows, leaders.filter((name) => !needed.includes(name))],

@@ -13,7 +13,6 @@ import { chosenOrder, SortSelect } from '../lists/sort.js';
 import { useWholeList } from '../lists/whole-list.js';
 import { addressOf, route, scheduleAddress, setQuery } from '../state/address.js';
 import { num, type Schedule } from '../state/calls.js';
-import { failIfSearchIgnored } from '../state/find-all.js';
 import { useWatch } from '../state/live.js';
 import { type Filter, isOverdue, scheduleChoices } from './choices.js';
 import { DayView } from './day.js';
@@ -149,7 +148,7 @@ function List(): JSX.Element {
   );
   const sorted = chosenOrder(columns(new Set(failing.data?.schedules?.map(keyOf))));
   const request = { ...filter, page_size: pageSize, page_token: sorted ? '' : (query.get('after') ?? '') };
-  const first = failIfSearchIgnored(useWatch('ScheduleService/ListSchedules', request), filter);
+  const first = useWatch('ScheduleService/ListSchedules', request);
   const found = useWholeList('ScheduleService/ListSchedules', filter, first, sorted !== undefined);
   // A search among very many schedules takes several calls.
   const onward = found.isOld || found.data?.schedules !== undefined ? undefined : found.data?.next_page_token;
@@ -165,7 +164,7 @@ function List(): JSX.Element {
           <ScheduleResults {...(sorted ? sortedPage(sorted(schedules)) : { schedules, next })} />
         )}
       </Loaded>
-      {/* An older tracker would ignore the filter, and all would be changed. */}
+      {/* Changes of many schedules have no such filter. */}
       {!filter.failing && Boolean(found.data?.schedules?.length) && (
         <div class="buttons">
           <ChangeAllButton change="suspend" filter={filter} />

@@ -3,7 +3,7 @@ import type { ReadonlySignal, Signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { formatFullTime } from '../format.js';
 import { runAddress } from '../state/address.js';
-import { call, CallError } from '../state/call.js';
+import { call } from '../state/call.js';
 import { num, type Request, type Response } from '../state/calls.js';
 import { changeTexts } from '../texts/change-texts.js';
 import { t } from '../texts/texts.js';
@@ -13,20 +13,13 @@ import type { PlanRow } from '../../../../shared/rerun/plan.js';
 
 type Preview = Response<'ScheduleService/PreviewTrigger'>;
 
-/** Reads the previews of a trigger without and with data of its own. Servers before 0.24.0 have none. */
+/** Reads the previews of a trigger without and with data of its own. */
 export async function readPreviews(
   which: Request<'ScheduleService/PreviewTrigger'>,
   job: { data_period?: unknown },
 ): Promise<Preview[]> {
   if (!job.data_period) return [];
-  try {
-    return await Promise.all(
-      [false, true].map((own) => call('ScheduleService/PreviewTrigger', { ...which, own_data: own })),
-    );
-  } catch (error) {
-    if (error instanceof CallError && error.failure.reason === 'UNSUPPORTED') return [];
-    throw error;
-  }
+  return Promise.all([false, true].map((own) => call('ScheduleService/PreviewTrigger', { ...which, own_data: own })));
 }
 
 /** Returns the id of the failed run that a retry can finish, or an empty text. */

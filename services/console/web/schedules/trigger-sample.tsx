@@ -42,15 +42,11 @@ export function SampleChoice({
 export async function sampleFields(
   which: { node_group: string; task_id: string },
   period: string | undefined,
-  hasOwnData: boolean,
 ): Promise<{ sample?: true; scheduled_time?: string }> {
   if (period === undefined) return {};
   const { periods = [] } = await call('ScheduleService/ListPeriods', { ...which, period: period.trim() });
   const [only] = periods;
   if (periods.length > 1) throw new Error(scheduleTexts.onePeriod);
   if (num(only?.scheduled_time) === 0) throw new Error(scheduleTexts.notDue);
-  const fields = { sample: true, scheduled_time: String(only?.scheduled_time) } as const;
-  const preview = await call('ScheduleService/PreviewTrigger', { ...which, ...fields, own_data: hasOwnData });
-  if (!preview.sample) throw new Error(scheduleTexts.sampleUnknown);
-  return fields;
+  return { sample: true, scheduled_time: String(only?.scheduled_time) };
 }

@@ -72,7 +72,7 @@ export async function askTrigger(which: { node_group: string; task_id: string })
       } = await call(method, {
         ...(nodeId && { node_id: nodeId }),
         ...which,
-        ...(await sampleFields(which, samplePeriod.value, hasOwnData.value)),
+        ...(await sampleFields(which, samplePeriod.value)),
         instance_id: (id ??= newId()),
         unless_run_after: String(seen),
         ...(hasOwnParams.value && { ext_params: params.value }),

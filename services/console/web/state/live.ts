@@ -79,7 +79,7 @@ function connect(): void {
   sourceKeys = keys;
   if (!isNeeded) return former?.close();
   const opened = new EventSource(
-    `events?${new URLSearchParams({ patches: '', at: location.pathname + location.search, watch: JSON.stringify(used.map(([, { call }]) => call)) })}`,
+    `events?${new URLSearchParams({ at: location.pathname + location.search, watch: JSON.stringify(used.map(([, { call }]) => call)) })}`,
   );
   source = opened;
   // Close the former stream only now. The console drops unwatched polls, so shared ones would restart.

@@ -66,7 +66,6 @@ export const enAlerts = {
     unknown: (count: number): string =>
       `There is no recent report on ${counted(count, 'partition')}, so problems may be missing.`,
     truncated: 'There are more problems than the list can hold.',
-    olderServer: 'Problems are unknown: a gateway or JobTracker is older than 0.22.0.',
   },
   alerts: {
     silence: 'Silence',

@@ -29,7 +29,6 @@ export const enSearch = {
     without: 'Show the page without it',
     swapped: '"To" must be later than "From". For a night, set "From" to the day before.',
     ofParts: 'A part runs again with its run.',
-    tooOld: (version: string): string => `This search needs JobTrackers and gateways of version ${version} or newer.`,
     tooMany: (max: number): string =>
       `More than ${max.toLocaleString('en')} fit. Nothing was changed: narrow the filter.`,
   },

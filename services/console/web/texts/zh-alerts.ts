@@ -8,7 +8,6 @@ export const zhAlerts: typeof enAlerts = {
     silencedUntil: '静默至',
     unknown: (count) => `${count} 个分区近期没有报告，可能有问题未列出。`,
     truncated: '问题过多，未能全部列出。',
-    olderServer: '无法得知当前的问题：网关或 JobTracker 的版本低于 0.22.0。',
   },
   alerts: {
     silence: '静默',

@@ -28,7 +28,6 @@ export const zhSearch = {
     without: '去掉该条件后显示',
     swapped: '结束时间必须晚于开始时间。跨夜时，请把开始时间设为前一天。',
     ofParts: '子任务随其所属的运行一起重新运行。',
-    tooOld: (version) => `此搜索需要 ${version} 或更新版本的 JobTracker 和网关。`,
     tooMany: (max) => `符合条件的超过 ${max.toLocaleString('zh-CN')} 个，未做任何更改。请缩小筛选范围。`,
   },
   changeAll: {

@@ -13,7 +13,6 @@ const en = {
   samplePeriodHint: 'Choose the part, such as one customer, with the payload or the parameters.',
   onePeriod: 'A sample runs one period. Name a single one.',
   notDue: 'This period is not due yet.',
-  sampleUnknown: 'A sample needs all JobTrackers and gateways on version 0.25.0 or newer.',
 };
 
 const zh: typeof en = {
@@ -28,7 +27,6 @@ const zh: typeof en = {
   samplePeriodHint: '请用载荷或参数选择要处理的部分，例如一个客户。',
   onePeriod: '抽样运行只针对一个周期，请只填写一个。',
   notDue: '该周期尚未到期。',
-  sampleUnknown: '抽样运行要求所有 JobTracker 和网关的版本不低于 0.25.0。',
 };
 
 /** The texts for restoring a schedule and for running a sample, in the language of the viewer. */
