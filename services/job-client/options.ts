@@ -1,13 +1,10 @@
 import type { LogOption } from '../../shared/log/logger.js';
-import type { Registry } from '../../shared/registry/registry.js';
 import type { OpenTelemetryApi } from '../../shared/trace/open-telemetry.js';
 
-/** Options of a JobClient. Set `trackers`, `registry`, both, or `gateway`. */
+/** Options of a JobClient. Set `trackers` or `gateway`. */
 export interface JobClientOptions {
   /** host:port of JobTrackers. One reachable tracker is enough, because it reports the others. */
   trackers?: readonly string[] | undefined;
-  /** Registry that discovers trackers which start later. It is not closed with the client. */
-  registry?: Pick<Registry, 'watchMembers'> | undefined;
   /** host:port of a gateway. All calls then go through it. */
   gateway?: string | undefined;
   /** JobClient group of this client. It receives the results of jobs with `need_feedback` that name no other group. */
@@ -41,7 +38,6 @@ export interface JobClientOptions {
 
 export const knownOptions = [
   'trackers',
-  'registry',
   'gateway',
   'nodeGroup',
   'namespace',

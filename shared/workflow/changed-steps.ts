@@ -1,5 +1,5 @@
 import type { InstanceState } from '../grpc/generated/lts/v1/InstanceState.js';
-import { endCauseOf, type ReportedEnd } from '../job/ends/older-ends.js';
+import { endCauseOf, type ReportedEnd } from '../job/ends/end-cause.js';
 import type { Rerun } from '../grpc/generated/lts/v1/Rerun.js';
 import type { Job } from '../grpc/generated/lts/v1/Job.js';
 import type { BegunStep } from './plan-steps.js';

@@ -2,35 +2,28 @@ import { formatAddress, parseAddress } from '../../../shared/config/address.js';
 import { ClusterWatcher } from '../../../shared/discovery/cluster-watcher.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { Logger } from '../../../shared/log/logger.js';
-import type { Registry } from '../../../shared/registry/registry.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { gatewayRouter, type Router } from './router.js';
 
 interface RouterOptions {
   trackers?: readonly string[] | undefined;
-  registry?: Pick<Registry, 'watchMembers'> | undefined;
   gateway?: string | undefined;
   access?: string | undefined;
 }
 
 /** Makes the router for the options of a client. Throws INVALID_ARGUMENT. */
-export function toRouter(
-  { trackers = [], registry, gateway, access }: RouterOptions,
-  log: Logger,
-  clock: Clock,
-): Router {
+export function toRouter({ trackers = [], gateway, access }: RouterOptions, log: Logger, clock: Clock): Router {
   if (gateway !== undefined) return gatewayRouter(checkedAddress('gateway', gateway));
-  if (trackers.length === 0 && registry === undefined)
+  if (trackers.length === 0)
     throw new LtsError(
       'INVALID_ARGUMENT',
-      'neither trackers nor registry nor gateway is given; name one, such as trackers: ["127.0.0.1:7401"]',
+      'neither trackers nor gateway is given; name one, such as trackers: ["127.0.0.1:7401"]',
     );
   return new ClusterWatcher({
     trackers: trackers.map((address) => checkedAddress('trackers', address)),
     log,
     clock,
     access,
-    ...(registry === undefined ? {} : { registry }),
   });
 }
 

@@ -1,7 +1,7 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { WithStatus } from '../store/status-store.js';
 import { hasLostPart, lostPartsText } from '../dispatch/require-confirmed.js';
-import { endCauseOf } from '../../../shared/job/ends/older-ends.js';
+import { endCauseOf } from '../../../shared/job/ends/end-cause.js';
 import type { EndTaskRequest__Output } from '../../../shared/grpc/generated/lts/v1/EndTaskRequest.js';
 import type { ExtendTaskRequest__Output } from '../../../shared/grpc/generated/lts/v1/ExtendTaskRequest.js';
 import type { ResultRefusal } from '../../../shared/grpc/generated/lts/v1/ResultRefusal.js';

@@ -1,5 +1,5 @@
 import type { ResultRefusal } from '../../../shared/grpc/generated/lts/v1/ResultRefusal.js';
-import { endCauseOf } from '../../../shared/job/ends/older-ends.js';
+import { endCauseOf } from '../../../shared/job/ends/end-cause.js';
 import type { Results__Output } from '../../../shared/grpc/generated/lts/v1/Results.js';
 import type { TaskResult__Output } from '../../../shared/grpc/generated/lts/v1/TaskResult.js';
 import { quoted } from '../../../shared/errors/quoted.js';

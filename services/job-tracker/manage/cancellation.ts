@@ -1,5 +1,5 @@
 import { invalidField, LtsError } from '../../../shared/errors/lts-error.js';
-import { endCauseOf } from '../../../shared/job/ends/older-ends.js';
+import { endCauseOf } from '../../../shared/job/ends/end-cause.js';
 import { quoted } from '../../../shared/errors/quoted.js';
 import type { CancelJobRequest__Output } from '../../../shared/grpc/generated/lts/v1/CancelJobRequest.js';
 import type { CancelJobResponse } from '../../../shared/grpc/generated/lts/v1/CancelJobResponse.js';

@@ -37,9 +37,8 @@ function maskedLog(context: RunnerContext, mask: Mask): RunnerLog {
   return { debug: writer('debug'), info: writer('info'), warn: writer('warn'), error: writer('error') };
 }
 
-function maskedOutcome({ outcome, message, retryAt }: Outcome, mask: Mask): Outcome {
+function maskedOutcome({ outcome, message }: Outcome, mask: Mask): Outcome {
   const shown = mask.hide(message);
-  if (outcome === 'ATTEMPT_OUTCOME_LATER') return Outcome.later(timeOf(retryAt), shown);
   return outcome === 'ATTEMPT_OUTCOME_SUCCESS' ? Outcome.success(shown) : Outcome.failed(shown);
 }
 

@@ -8,7 +8,7 @@ import { eventually } from '../../../test/kit/eventually.js';
 import { nothing, refusal, run, shells } from '../../../test/kit/run-script.js';
 import { contextOf, type TestContext } from '../../../test/kit/runner-context.js';
 import { capText } from '../../../shared/text/cap-text.js';
-import { Outcome } from '../run/outcome.js';
+import { Outcome, RetryLater } from '../run/outcome.js';
 import { RunAborted } from '../run/runner.js';
 import type { Allowed } from './allowed.js';
 import { processesOf } from './process-tree.js';
@@ -74,7 +74,7 @@ describe('a script', () => {
     expect(failed.thrown).toBeInstanceOf(RunFailed);
     expect((failed.thrown as Error).stack).toBe('exit code 3\nwhy');
     expect(failed.context.lines).toEqual(['warn why']);
-    expect((await run({ program: 'sh', text: 'exit 75' })).returned).toEqual(Outcome.later(undefined, 'exit code 75'));
+    expect((await run({ program: 'sh', text: 'exit 75' })).thrown).toEqual(new RetryLater(undefined, 'exit code 75'));
     expect((await run({ program: 'sh', text: 'exit 65' })).returned).toEqual(Outcome.failed('exit code 65'));
     expect((await run({ program: 'sh', text: 'kill -9 $$' })).thrown).toMatchObject({
       message: 'the program was ended by SIGKILL',

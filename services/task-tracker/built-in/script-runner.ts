@@ -11,7 +11,7 @@ import type { Script__Output } from '../../../shared/grpc/generated/lts/v1/Scrip
 import type { Mask } from '../../../shared/secrets/mask.js';
 import { noSecrets, type Secrets } from '../../../shared/secrets/secrets-file.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import { DoNotRetry, Outcome } from '../run/outcome.js';
+import { DoNotRetry, Outcome, RetryLater } from '../run/outcome.js';
 import { RunAborted, type Runner, type RunnerContext } from '../run/runner.js';
 import type { Allowed } from './allowed.js';
 import { maskedRunner } from './masked-runner.js';
@@ -223,7 +223,7 @@ function outcomeOf(
   if (code === 0) return output.result === '' ? undefined : output.result;
   const how = code === null ? `the program was ended by ${killedBy}` : `exit code ${code}`;
   const message = [how, ...output.newest(maxFailureLines)].join('\n');
-  if (code === temporaryFailureExitCode) return Outcome.later(undefined, message);
+  if (code === temporaryFailureExitCode) throw new RetryLater(undefined, message);
   if (code === badDataExitCode) return Outcome.failed(message);
   throw new RunFailed(message);
 }

@@ -98,7 +98,7 @@ function wishOf(ending: unknown): FailedTry['wish'] {
   const outcome = ending instanceof Outcome ? ending.outcome : undefined;
   if (ending instanceof Postpone || outcome === 'ATTEMPT_OUTCOME_SLEEPS') return 'postponed';
   if (ending instanceof DoNotRetry || outcome === 'ATTEMPT_OUTCOME_FAILED') return 'none';
-  return ending instanceof RetryLater || outcome === 'ATTEMPT_OUTCOME_LATER' ? 'later' : 'retry';
+  return ending instanceof RetryLater ? 'later' : 'retry';
 }
 
 function entryOfFailure({ now, log, job }: RunnerContext, step: StepTry, ending: unknown): JournalEntry {

@@ -1,6 +1,6 @@
 /* The checks at the end of a wait for parts. */
 import { LtsError } from '../../../shared/errors/lts-error.js';
-import { endCauseOf } from '../../../shared/job/ends/older-ends.js';
+import { endCauseOf } from '../../../shared/job/ends/end-cause.js';
 import { noteCause } from '../run/noted-cause.js';
 import type { InstanceState } from '../../../shared/grpc/generated/lts/v1/InstanceState.js';
 import { DoNotRetry } from '../run/outcome.js';
@@ -44,6 +44,6 @@ export async function requireCurrent(
   if (found?.instance?.attempt !== attempt || !onWorker.includes(found.instance.state))
     throw new LtsError('PARENT_OVER', `attempt ${attempt} of this run is over`);
   if (!found.left_out_parts) return;
-  noteCause(signal, endCauseOf({ end_cause: found.left_out_cause, message: found.left_out_parts }));
+  noteCause(signal, endCauseOf({ end_cause: found.left_out_cause }));
   throw new DoNotRetry(found.left_out_parts);
 }

@@ -1,6 +1,5 @@
 import { toLtsError } from '../../../shared/errors/lts-error.js';
-import { type EndCause, isForDeletedRun } from '../../../shared/job/ends/end-cause.js';
-import { endCauseOf } from '../../../shared/job/ends/older-ends.js';
+import { type EndCause, endCauseOf, isForDeletedRun } from '../../../shared/job/ends/end-cause.js';
 import { failForDeletedRun } from '../run/noted-cause.js';
 import type { Attempt__Output } from '../../../shared/grpc/generated/lts/v1/Attempt.js';
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';

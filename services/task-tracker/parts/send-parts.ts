@@ -1,5 +1,5 @@
 import { LtsError } from '../../../shared/errors/lts-error.js';
-import { endCauseOf } from '../../../shared/job/ends/older-ends.js';
+import { endCauseOf } from '../../../shared/job/ends/end-cause.js';
 import { noteCause } from '../run/noted-cause.js';
 import type { Reason } from '../../../shared/errors/reasons.js';
 import type { SubmitJobsResponse__Output } from '../../../shared/grpc/generated/lts/v1/SubmitJobsResponse.js';

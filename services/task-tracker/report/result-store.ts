@@ -3,6 +3,7 @@ import type { TaskResult } from '../../../shared/grpc/generated/lts/v1/TaskResul
 import type { Logger } from '../../../shared/log/logger.js';
 import { Outage } from '../../../shared/log/outage.js';
 import { systemClock } from '../../../shared/time/clock.js';
+import { withStoredCause } from './stored-cause.js';
 
 /** A result, with what the inventory of the next incarnation must say about its attempt. */
 export type StoredResult = TaskResult & { addedParts?: true };
@@ -74,7 +75,7 @@ export class FailStoreResults implements ResultStore {
         if (entry.kind !== kind) continue;
         const result = parseResult(entry.body);
         if (result === undefined) bad.push(entry.id);
-        else results.push(result);
+        else results.push(withStoredCause(result));
       }
       if (page.length === 0) break;
     }

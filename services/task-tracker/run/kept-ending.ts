@@ -7,7 +7,7 @@
 import { findKeptEnding, keptEndingPrefix } from '../../../shared/workflow/kept-ending.js';
 import { attemptsOf } from '../parts/find-instance.js';
 import type { JobContext } from './job-context.js';
-import { Outcome, type RetryWhen } from './outcome.js';
+import { Outcome, RetryLater, type RetryWhen } from './outcome.js';
 import type { Run } from './run.js';
 
 interface Ending {
@@ -19,10 +19,10 @@ interface Ending {
   failures: number;
 }
 
-const outcomes: Partial<Record<Run['outcome'], (message: string, when?: RetryWhen) => Outcome>> = {
+const outcomes: Partial<Record<Run['outcome'], (message: string, when?: RetryWhen) => Outcome | RetryLater>> = {
   ATTEMPT_OUTCOME_SUCCESS: (message) => Outcome.success(message),
   ATTEMPT_OUTCOME_FAILED: (message) => Outcome.failed(message),
-  ATTEMPT_OUTCOME_LATER: (message, when) => Outcome.later(when, message),
+  ATTEMPT_OUTCOME_LATER: (message, when) => new RetryLater(when, message),
   ATTEMPT_OUTCOME_SLEEPS: (message, when) => Outcome.sleep(when, message),
 };
 
@@ -42,14 +42,14 @@ export function keepEnding(run: Run): void {
 }
 
 /** Returns the outcome that an earlier attempt has kept. Undefined if the runner must be called. */
-export async function keptEnding(context: JobContext): Promise<Outcome | undefined> {
+export async function keptEnding(context: JobContext): Promise<Outcome | RetryLater | undefined> {
   const attempts = await attemptsOf(context.calls, context.signal, context.instanceId);
   const kept = findKeptEnding(context.attempt, attempts);
   return kept && resumeEnding(context, kept.message);
 }
 
 /** Returns the outcome that a message keeps, and lets the attempt wait for the parts. Throws if it is malformed. */
-export function resumeEnding(context: JobContext, message: string): Outcome {
+export function resumeEnding(context: JobContext, message: string): Outcome | RetryLater {
   const kept = message.slice(keptEndingPrefix.length);
   const lineEnd = kept.indexOf('\n');
   const { outcome, retryAt, delayMs, signals, failures } = JSON.parse(kept.slice(0, lineEnd)) as Ending;

@@ -50,14 +50,14 @@ export class NotStarted extends Error {}
 export class Outcome {
   readonly outcome: AttemptOutcome__Output;
   readonly message: string;
-  /** Time of the retry in milliseconds since 1970 UTC. 0 means by the job's retry policy. */
+  /** End of the sleep in milliseconds since 1970 UTC, or 0. */
   readonly retryAt: number;
 
-  private constructor(outcome: AttemptOutcome__Output, message: unknown, when?: RetryWhen, min = 0) {
+  private constructor(outcome: AttemptOutcome__Output, message: unknown, when?: RetryWhen) {
     this.outcome = outcome;
     // JavaScript passes results and errors too.
     this.message = message instanceof Error ? String(message) : jsonText(message);
-    this.retryAt = when === undefined ? 0 : timeOf(when, this, min);
+    this.retryAt = when === undefined ? 0 : timeOf(when, this, 1);
   }
 
   /** Ends the job as SUCCEEDED. */
@@ -70,11 +70,6 @@ export class Outcome {
     return new Outcome('ATTEMPT_OUTCOME_FAILED', message);
   }
 
-  /** Asks for a retry at `when`, or by the job's retry policy. */
-  static later(when?: RetryWhen, message = 'asked to run again later'): Outcome {
-    return new Outcome('ATTEMPT_OUTCOME_LATER', message, when);
-  }
-
   /**
    * Ends the attempt without using a retry. The run begins again from the top at `until`, at most 366 days from now, or
    * earlier when it gets a signal that this attempt did not have. Default: only a signal, or that maximum. Throws if its
@@ -83,7 +78,7 @@ export class Outcome {
   static sleep(until?: RetryWhen, message = 'asked to sleep'): Outcome {
     if (arguments.length === 1 && until === undefined)
       throw new RangeError('the time of the sleep is undefined; to sleep until a signal, call Outcome.sleep()');
-    return new Outcome('ATTEMPT_OUTCOME_SLEEPS', message, until, 1);
+    return new Outcome('ATTEMPT_OUTCOME_SLEEPS', message, until);
   }
 }
 

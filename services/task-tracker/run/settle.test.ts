@@ -35,7 +35,7 @@ describe('what a runner returns', () => {
     [{ a: [1] }, 'SUCCESS {"a":[1]}'],
     [Outcome.success('fine'), 'SUCCESS fine'],
     [Outcome.failed('no'), 'FAILED no'],
-    [Outcome.later(), 'LATER asked to run again later'],
+    [new RetryLater(), 'LATER asked to run again later'],
     [new Map([['a', 1]]), 'SUCCESS {"a":1}'],
     [{ ids: new Set([1, 2n]) }, 'SUCCESS {"ids":[1,"2"]}'],
   ])('%j is %s', (value, expected) => {

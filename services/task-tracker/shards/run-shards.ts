@@ -1,6 +1,5 @@
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
-import { isForDeletedRun } from '../../../shared/job/ends/end-cause.js';
-import { endCauseOf } from '../../../shared/job/ends/older-ends.js';
+import { endCauseOf, isForDeletedRun } from '../../../shared/job/ends/end-cause.js';
 import { noteCause } from '../run/noted-cause.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { fieldsWhere } from '../../../shared/job/job-fields.js';

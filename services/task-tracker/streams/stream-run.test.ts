@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type TestContext, contextOf } from '../../../test/kit/runner-context.js';
 import { VirtualClock, settle } from '../../../test/kit/virtual-clock.js';
-import { DoNotRetry, Outcome } from '../run/outcome.js';
+import { DoNotRetry, Outcome, RetryLater } from '../run/outcome.js';
 import { RunAborted } from '../run/runner.js';
 import { checkStream, type FetchRequest, type StreamOptions } from './stream-options.js';
 import { StreamRun } from './stream-run.js';
@@ -102,7 +102,7 @@ describe('a stream', () => {
 
   it.each([
     [Outcome.failed('no stock'), 'DoNotRetry'],
-    [Outcome.later('1s', 'no stock'), 'Error'],
+    [new RetryLater('1s', 'no stock'), 'Error'],
     [new Error('no stock'), 'Error'],
     [[Outcome.success(), Outcome.failed('no stock')], 'DoNotRetry'],
   ])('takes a failure that process returns for one: %s', async (failure, name) => {

@@ -3,8 +3,7 @@
  * have run there, unless it follows a step that has run since.
  */
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
-import { isForDeletedRun } from '../../../shared/job/ends/end-cause.js';
-import { endCauseOf } from '../../../shared/job/ends/older-ends.js';
+import { endCauseOf, isForDeletedRun } from '../../../shared/job/ends/end-cause.js';
 import { failForDeletedRun } from '../run/noted-cause.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { maxRepeats } from '../../../shared/job/repeats.js';

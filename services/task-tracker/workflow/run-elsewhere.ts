@@ -1,5 +1,5 @@
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
-import { endCauseOf } from '../../../shared/job/ends/older-ends.js';
+import { endCauseOf } from '../../../shared/job/ends/end-cause.js';
 import { noteCause } from '../run/noted-cause.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';

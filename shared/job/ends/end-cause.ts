@@ -24,6 +24,23 @@ export const endCauseNames: readonly EndCause__Output[] = [
   'END_CAUSE_STEP_BACKOFF',
 ];
 
+/** A run, an attempt, a result or a refusal, from the contract or a store. */
+export interface ReportedEnd {
+  /** The name or the number. */
+  end_cause?: string | number | null | undefined;
+  state?: string | number | undefined;
+  outcome?: string | number | undefined;
+}
+
+const successes = new Set<unknown>(['SUCCEEDED', 'SUCCESS', 'INSTANCE_STATE_SUCCEEDED', 'ATTEMPT_OUTCOME_SUCCESS']);
+
+/** Returns the cause of an end. Undefined for an ordinary end, and for a cause of a later release. */
+export function endCauseOf({ end_cause: given, state, outcome }: ReportedEnd): EndCause | undefined {
+  if (successes.has(state ?? outcome)) return undefined;
+  const name = typeof given === 'string' ? endCauseNames.find((each) => each === given) : endCauseNames[given ?? 0];
+  return name === 'END_CAUSE_ORDINARY' || name === 'END_CAUSE_UNSPECIFIED' ? undefined : name;
+}
+
 /** Whether a retry has failed for a deleted run. It is retried only by force, so later runs do not fail for that gap again. */
 export function isForDeletedRun(cause: EndCause | undefined): boolean {
   return (

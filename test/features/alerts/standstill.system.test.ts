@@ -29,7 +29,7 @@ function runnersOf(host: Host): Runners {
     reports: long(({ progress }, round) => round % 4 === 0 && progress(0, `row ${round}`)),
     logs: long(({ log }) => log.info('copying')),
     takes7m: () => host.spend(7 * minuteMs),
-    later: () => Outcome.later('1m', 'no file yet'),
+    later: () => new RetryLater('1m', 'no file yet'),
     stepLater: durable(({ step }) => step('a', () => Promise.reject(new RetryLater('1m')), { retries: 100 })),
     saves: long(({ save }, round) => round % 4 === 0 && save(round)),
     repeats: long(({ progress }) => progress(0.3, 'waiting for the bank')),

@@ -4,7 +4,7 @@ import { setTimeout } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import type { JobInput } from '../../../services/job-client/index.js';
-import { durable, Outcome } from '../../../services/task-tracker/index.js';
+import { durable, Outcome, RetryLater } from '../../../services/task-tracker/index.js';
 import { jobType } from '../../../services/task-tracker/job-type.js';
 import { saga, task } from './saga.js';
 import { scene } from '../../harness/played/scene.js';
@@ -30,7 +30,7 @@ describe('a branch that has lost a race', () => {
   it('is given up by its signal', async () => {
     const { effects, after } = await saga(async ({ step, sleep }, _, done) => {
       const late = new AbortController();
-      const ship = step('ship', () => Outcome.later('2m', String(done.push('try'))), { signal: late.signal });
+      const ship = step('ship', () => new RetryLater('2m', String(done.push('try'))), { signal: late.signal });
       await Promise.race([ship, sleep('deadline', '1m')]);
       late.abort();
       await sleep('cool down', '10m');

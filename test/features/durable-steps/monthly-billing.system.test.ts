@@ -1,6 +1,6 @@
 import { Client } from '@grpc/grpc-js';
 import { expect, it } from 'vitest';
-import { durable, Outcome } from '../../../services/task-tracker/index.js';
+import { durable, Outcome, RetryLater } from '../../../services/task-tracker/index.js';
 import { openClient } from '../../../shared/grpc/channel.js';
 import { answerOf, startCall } from '../../../shared/grpc/unary-call.js';
 import { saga, task } from './saga.js';
@@ -68,7 +68,7 @@ it('a signal by the task id is refused if two months wait for it', async () => {
 
 it('long errors of many steps do not end the run before their retries', async () => {
   const { effects, after } = await saga((context, _, done) => {
-    const charge = (): unknown => (context.attempt === 1 ? Outcome.later('1m', 'x'.repeat(900)) : done.push('charge'));
+    const charge = (): unknown => (context.attempt === 1 ? new RetryLater('1m', 'x'.repeat(900)) : done.push('charge'));
     return Promise.all(Array.from({ length: 120 }, (_item, index) => context.step(`c${index}`, charge)));
   });
   expect([await after('1h'), effects.length]).toEqual([expect.stringMatching(/^SUCCEEDED/), 120]);

@@ -122,17 +122,6 @@ describe.each(['sqlite', 'postgres'])('on %s', (store) => {
     expect(entries.filter(({ method }) => method === 'EraseJobs')).toHaveLength(3);
   });
 
-  it('keeps the causes that an older release has stored only as messages', async () => {
-    const { office, stage, submit, erase, sql } = await open(store);
-    const id = await submit('t', { type: 'fail', max_retry_times: 1 });
-    await stage.advance(minuteMs);
-    for (const table of ['ended', 'attempt'])
-      await sql(`UPDATE lts.${table} SET end_cause = NULL, message = 'timed out after 5 ms' RETURNING 1`);
-    await erase(id);
-    const end = { message: '', end_cause: 'END_CAUSE_TIMED_OUT' };
-    expect((await office.call('AdminService/ListAttempts', { instance_id: id })).attempts).toMatchObject([end, end]);
-  });
-
   it('erase_after erases old runs and duplicates of its group, and owed results after their delivery', async () => {
     const { office, stage, client, submit, get, tablesWithSecret } = await open(store);
     await stage.during(client.limits.setGroup({ node_group: 'a', erase_after: 10 * minuteMs }));

@@ -2,7 +2,7 @@
 import { Client } from '@grpc/grpc-js';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import type { NewJob } from '../../../shared/job/new-job.js';
-import { Outcome, type Runner } from '../../../services/task-tracker/index.js';
+import { Outcome, RetryLater, type Runner } from '../../../services/task-tracker/index.js';
 import { WorkerNode } from '../../../services/task-tracker/session/worker-node.js';
 import { openClient } from '../../../shared/grpc/channel.js';
 import { methodNamed } from '../../../shared/grpc/contract.js';
@@ -138,7 +138,7 @@ const daily = { repeat_interval: 1_440 * minuteMs, repeat_count: -1, max_retry_t
 
 it.each<[string, Ending]>([
   ['SUCCEEDED: billed', () => 'billed'],
-  ['FAILED: busy', () => Outcome.later('1m', 'busy')],
+  ['FAILED: busy', () => new RetryLater('1m', 'busy')],
   ['CANCELLED: tired', () => Outcome.sleep('1m', 'tired')],
 ])('a run of a deleted schedule survives deployments, and ends as it would have: %s', async (expected, ending) => {
   const billing = await startBilling(ending, { ...atMostOnce, ...daily });
@@ -185,7 +185,8 @@ it.each([false, true])('a run waits for a worker that knows kept endings (tracke
 });
 
 it.each(['sleep', 'later'] as const)('after a kept %s, the loss of a worker ends the run again', async (pause) => {
-  const ending: Ending = ({ attempt }, host) => (attempt === 1 ? Outcome[pause]('1h') : host.spend(600 * minuteMs));
+  const ending: Ending = ({ attempt }, host) =>
+    attempt === 1 ? (pause === 'sleep' ? Outcome.sleep('1h') : new RetryLater('1h')) : host.spend(600 * minuteMs);
   const billing = await startBilling(ending, { ...atMostOnce, max_retry_times: 1 });
   const { stage, effects, first, startBiller, runParts, outcome } = billing;
   await stage.stop(first);

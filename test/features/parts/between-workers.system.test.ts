@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { CancelledRuns } from '../../../services/job-tracker/complete/cancelled-runs.js';
-import { DoNotRetry, Outcome, type Runner } from '../../../services/task-tracker/index.js';
+import { DoNotRetry, Outcome, RetryLater, type Runner } from '../../../services/task-tracker/index.js';
 import { eventually } from '../../kit/eventually.js';
 import { type Scene, scene, step } from '../../harness/played/scene.js';
 
@@ -53,7 +53,7 @@ describe('a runner that has returned and waits for its parts', () => {
 
 it('a runner that answers each error with a later try uses no retry for a deployment', async () => {
   const { lts, effects, worker, startWorker, stateOf } = await scene((done) => ({
-    work: ({ signal }) => done.push('try') > 1 || once(signal, 'abort').then(() => Outcome.later('1s')),
+    work: ({ signal }) => done.push('try') > 1 || once(signal, 'abort').then(() => new RetryLater('1s')),
   }));
   const { instance_id } = await lts.client.submit(job);
   await eventually(() => effects.length > 0);

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { describe, expect, expectTypeOf, it, onTestFinished, vi } from 'vitest';
 import { z } from 'zod';
 import { type JobOptions, jobType } from '../../../services/task-tracker/job-type.js';
-import { DoNotRetry, Outcome } from '../../../services/task-tracker/index.js';
+import { DoNotRetry, RetryLater } from '../../../services/task-tracker/index.js';
 import { scene } from '../../harness/played/scene.js';
 
 const node_group = 'g';
@@ -223,7 +223,7 @@ it('a job that fails without the retries of its type says so in its log', async 
       if (how === 'gives up') throw new DoNotRetry('no such address');
       if (how === 'hangs')
         await new Promise((_, reject) => signal.addEventListener('abort', () => reject(new Error('stopped'))));
-      return how === 'later' ? Outcome.later('busy') : undefined;
+      return how === 'later' ? new RetryLater('busy') : undefined;
     }),
   );
   const plain = ['throws', 'later', 'hangs', 'gives up', 'succeeds'].map((how) => ({

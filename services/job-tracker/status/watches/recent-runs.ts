@@ -1,5 +1,5 @@
 import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import { endCauseOf } from '../../../../shared/job/ends/older-ends.js';
+import { endCauseOf } from '../../../../shared/job/ends/end-cause.js';
 import type { LastAttempt } from '../../queue/follow-commits.js';
 import { smallJobBytes } from '../../store/queue-rows.js';
 import type { InstanceRow } from '../../store/status-store.js';
@@ -51,7 +51,7 @@ export class RecentRuns {
       worker: '',
       lastAttempt: { worker: worker.nodeId, assignedAt },
       message,
-      endCause: endCauseOf({ end_cause: endCause, message, state: next.state }),
+      endCause: endCauseOf({ end_cause: endCause, state: next.state }),
       origin: execution.policy.origin,
       waitNumber: execution.policy.waitNumber,
       job: run.job,

@@ -5,7 +5,7 @@ import { haveSameData } from '../../rerun/history/same-data.js';
 import { erasedColumns } from './erased-columns.js';
 
 const jobWith = (text: string): Buffer => encodeJob({ task_id: 't', node_group: 'g', payload: Buffer.from(text) });
-const row = { job: jobWith('secret'), policy: null, checkpoint: null, message: '', end_cause: null };
+const row = { job: jobWith('secret'), policy: null, checkpoint: null };
 
 it.each([
   [null, null],

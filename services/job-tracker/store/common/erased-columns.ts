@@ -1,7 +1,5 @@
 /** The columns of an erased run in both stores. They keep what decides whether its work may run again. */
-import { endCauseOf } from '../../../../shared/job/ends/older-ends.js';
 import { withoutMarks } from '../../../../shared/workflow/replay-mark.js';
-import { endCauseCode } from './codes.js';
 import { erasedJob } from './erased-job.js';
 import { policyOf, policyText } from './policy-text.js';
 
@@ -10,21 +8,10 @@ export const erasedPerStep = 50;
 /** Number of arrivals that one call of `listDuplicates` reads. */
 export const arrivalsPerPage = 5_000;
 
-/** The end of a run or an attempt. */
-export interface EndColumns {
-  message: string;
-  end_cause: number | null;
-}
-
-export interface ContentColumns extends EndColumns {
+export interface ContentColumns {
   job: Buffer;
   policy: string | null;
   checkpoint: string | null;
-}
-
-/** Returns the cause to store. Rows of older releases have it only in their message. */
-export function keptCause(end: EndColumns): number {
-  return end.end_cause || endCauseCode(endCauseOf(end));
 }
 
 /** Returns the new values. A checkpoint still shows that work was saved, and keeps its marks. */
@@ -36,6 +23,5 @@ export function erasedColumns<Row extends ContentColumns>(row: Row): Row {
     job: erasedJob(row.job),
     policy: policyText({ ...policyOf(row.policy), ...erased }),
     checkpoint: saved ? `"erased"${row.checkpoint?.slice(saved.length)}` : row.checkpoint,
-    end_cause: keptCause(row),
   };
 }

@@ -1,6 +1,6 @@
 import { hasReplayMark, withoutMarks } from '../../../../shared/workflow/replay-mark.js';
 import { demandsChunks, demandsPeriods } from '../placement-rule.js';
-import { endCauseOf } from '../../../../shared/job/ends/older-ends.js';
+import { endCauseOf } from '../../../../shared/job/ends/end-cause.js';
 import { outcomeOf } from './codes.js';
 import { hookMarkIn } from '../../../../shared/shards/hook-mark.js';
 import { dueOf } from '../waits-for.js';
@@ -59,7 +59,7 @@ export function toInstanceRow(
     message: data.message ?? '',
     job: data.job ?? undefined,
   };
-  const endCause = endCauseOf({ end_cause: data.endCause, message: data.message, state });
+  const endCause = endCauseOf({ end_cause: data.endCause, state });
   if (endCause !== undefined) row.endCause = endCause;
   if (policy.occurrence !== undefined) row.occurrence = policy.occurrence;
   if (policy.waitNumber !== undefined) row.waitNumber = policy.waitNumber;
@@ -99,6 +99,6 @@ export interface AttemptColumns extends Omit<AttemptRow, 'outcome' | 'endCause' 
 
 export function toAttemptRow(data: AttemptColumns): AttemptRow {
   const outcome = outcomeOf(data.outcome);
-  const endCause = endCauseOf({ end_cause: data.endCause, message: data.message, outcome });
+  const endCause = endCauseOf({ end_cause: data.endCause, outcome });
   return { ...data, outcome, endCause, truncated: Boolean(data.truncated), lateOutcome: outcomeOf(data.lateOutcome) };
 }

@@ -6,6 +6,7 @@ import { JobClient, type NewJob } from '../../../../services/job-client/index.js
 import {
   durable,
   Outcome,
+  RetryLater,
   type Runner,
   type RunnerContext,
   TaskTracker,
@@ -99,7 +100,7 @@ const actions: Record<string, (context: RunnerContext, action: Action) => unknow
   hold: (context) => hold(context, context.signal),
   block: (context) => hold(context),
   fail: (_, { text }) => Outcome.failed(text),
-  later: ({ attempt }) => (attempt === 1 ? Outcome.later(1) : 'again'),
+  later: ({ attempt }) => (attempt === 1 ? new RetryLater(1) : 'again'),
   save: ({ checkpoint, save }, { text }) => checkpoint ?? save(text).then(() => Outcome.sleep(1)),
   input: ({ inputs }, { text }) => inputs[text],
   period: ({ period }) => `${period?.from.getTime()} ${period?.until.getTime()} ${period?.date}`,

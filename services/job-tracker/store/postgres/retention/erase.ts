@@ -1,39 +1,26 @@
 /** Erasure of ended runs, and its reads. */
-import {
-  arrivalsPerPage,
-  type ContentColumns,
-  type EndColumns,
-  erasedColumns,
-  erasedPerStep,
-  keptCause,
-} from '../../common/erased-columns.js';
+import { arrivalsPerPage, type ContentColumns, erasedColumns, erasedPerStep } from '../../common/erased-columns.js';
 import type { DuplicatePage } from '../../status-store.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
 import { sqlCodes } from '../sql-codes.js';
 
-type Content = ContentColumns & { id: string; attempts: (EndColumns & { attempt: number })[] | null };
+type Content = ContentColumns & { id: string };
 
-const readSql = `SELECT id, i.job, i.policy, e.checkpoint, e.message, e.end_cause,
-    (SELECT json_agg(a) FROM (SELECT attempt, message, end_cause FROM lts.attempt WHERE id = i.id AND coalesce(end_cause, 0) = 0) a) AS attempts
+const readSql = `SELECT id, i.job, i.policy, e.checkpoint
   FROM lts.instance i JOIN lts.ended e USING (id) WHERE i.id = ANY ($1::uuid[]) AND e.id = ANY ($1)`;
 
 const eraseSql = `WITH feedback AS (DELETE FROM lts.feedback WHERE id = ANY ($1::uuid[])), log AS (DELETE FROM lts.log WHERE id = ANY ($1)),
   chunk AS (DELETE FROM lts.chunk WHERE id = ANY ($1)), message AS (DELETE FROM lts.message WHERE id = ANY ($1)),
-  n AS (SELECT * FROM json_to_recordset($2) r (id uuid, job text, policy text, checkpoint text, end_cause smallint, causes json)),
-  attempt AS (UPDATE lts.attempt a SET message = '', late_message = NULL, end_cause = coalesce((n.causes ->> a.attempt::text)::smallint, a.end_cause)
-    FROM n WHERE a.id = ANY ($1) AND a.id = n.id),
-  ended AS (UPDATE lts.ended e SET message = '', late_message = NULL, signals = NULL, unseen = NULL, checkpoint = n.checkpoint, end_cause = n.end_cause
+  n AS (SELECT * FROM json_to_recordset($2) r (id uuid, job text, policy text, checkpoint text)),
+  attempt AS (UPDATE lts.attempt SET message = '', late_message = NULL WHERE id = ANY ($1)),
+  ended AS (UPDATE lts.ended e SET message = '', late_message = NULL, signals = NULL, unseen = NULL, checkpoint = n.checkpoint
     FROM n WHERE e.id = ANY ($1) AND e.id = n.id)
   UPDATE lts.instance i SET job = decode(n.job, 'base64'), policy = n.policy FROM n WHERE i.id = ANY ($1) AND i.id = n.id`;
 
 export async function erase(run: RunStatement, ids: readonly string[]): Promise<void> {
   for (let from = 0; from < ids.length; from += erasedPerStep) {
     const { rows } = await run<Content>(readSql, [ids.slice(from, from + erasedPerStep)]);
-    const erased = rows.map(erasedColumns).map(({ message: _message, attempts, job, ...row }) => ({
-      ...row,
-      job: job.toString('base64'),
-      causes: Object.fromEntries((attempts ?? []).map((each) => [each.attempt, keptCause(each)])),
-    }));
+    const erased = rows.map(erasedColumns).map(({ job, ...row }) => ({ ...row, job: job.toString('base64') }));
     await run(eraseSql, [rows.map(({ id }) => id), JSON.stringify(erased)]);
   }
 }

@@ -1,1 +1,24 @@
--- Only raises the version, because only a migration looks for JobTrackers that are too old; see oldest-tracker.ts.
+-- Gives the runs and attempts of releases before 0.24.0 the cause of their end, which they have only in their message.
+-- State 5 is SUCCEEDED, and outcome 1 SUCCESS. Ordinary ends keep NULL, so that few rows are written.
+CREATE TEMP TABLE found_cause AS
+  SELECT * FROM (SELECT seq, attempt, CASE
+    WHEN message GLOB 'timed out after [0-9]*' AND ltrim(substr(message, 17), '0123456789') || ';' GLOB ' ms;*' THEN 2 -- TIMED_OUT
+    WHEN message GLOB 'the worker stopped during the wait for the parts; the runner had returned *' THEN 4 -- OUTCOME_KEPT
+    WHEN message GLOB 'a lost or interrupted attempt may have called the hook *' THEN 5 -- HOOK_CUT_OFF
+    WHEN message GLOB 'the runner has completed, but the retention has deleted the run whose succeeded work it should keep; finish that work by hand, or run all of it again*' THEN 10 -- COMPLETED_WITHOUT_DELETED_PARTS
+    WHEN message GLOB 'the runner has completed, but *' THEN 9 -- COMPLETED_WITHOUT_PARTS
+    WHEN message GLOB 'its end is unknown: the retention has deleted the run whose succeeded work it should keep; finish that work by hand, or run all of it again*' THEN 8 -- EARLIER_STEP_DELETED
+    WHEN message GLOB 'its end is unknown: *' THEN 11 -- STEP_JOB_DELETED
+    WHEN message GLOB 'skipped, because no step depends on this wait any more' THEN 13 -- WAIT_NOT_NEEDED
+    WHEN message GLOB 'not run, because the worker is away or may not run the job' THEN 14 -- WORKER_AWAY
+    WHEN message GLOB '*the runner has completed without seeing the cancel*' THEN 3 -- COMPLETED_DESPITE_CANCEL
+    WHEN message GLOB '*the retention has deleted the run whose succeeded work it should keep; finish that work by hand, or run all of it again; half-done parts: *' THEN 7 -- EARLIER_PARTS_DELETED
+    WHEN message GLOB '*the retention has deleted the run whose succeeded work it should keep; finish that work by hand, or run all of it again*' THEN 6 -- EARLIER_RUN_DELETED
+    WHEN message GLOB '*its work runs or has run by itself, as*' THEN 12 -- STEP_RETRIED_ALONE
+  END AS cause FROM (
+    SELECT seq, NULL AS attempt, message FROM ended WHERE state <> 5 AND coalesce(end_cause, 0) = 0
+    UNION ALL SELECT seq, attempt, message FROM attempt WHERE outcome <> 1 AND coalesce(end_cause, 0) = 0
+  )) WHERE cause IS NOT NULL;
+UPDATE ended SET end_cause = f.cause FROM found_cause f WHERE f.attempt IS NULL AND ended.seq = f.seq;
+UPDATE attempt SET end_cause = f.cause FROM found_cause f WHERE attempt.seq = f.seq AND attempt.attempt = f.attempt;
+DROP TABLE found_cause;

@@ -1,14 +1,7 @@
 /** Erasure of ended runs, and its reads. */
 import type { Database } from 'better-sqlite3';
 import { idFromBytes } from '../../../../../shared/ids.js';
-import {
-  arrivalsPerPage,
-  type ContentColumns,
-  type EndColumns,
-  erasedColumns,
-  erasedPerStep,
-  keptCause,
-} from '../../common/erased-columns.js';
+import { arrivalsPerPage, type ContentColumns, erasedColumns, erasedPerStep } from '../../common/erased-columns.js';
 import type { DuplicatePage } from '../../status-store.js';
 import type { BackgroundWork } from '../background-writes.js';
 import { answers } from '../commit/known-ids.js';
@@ -20,13 +13,12 @@ import { owedOf } from './purge.js';
 /** Maximum size of a store that is rewritten at its close. The copy is in memory, and the close has ten seconds. */
 const maxRewrittenBytes = 128 * 1024 * 1024;
 
-const readSql = `SELECT seq, job, policy, checkpoint, message, end_cause FROM instance JOIN ended USING (seq) WHERE id = unhex(?, '-')`;
-const attemptsSql = 'SELECT seq, attempt, message, end_cause FROM attempt WHERE seq = ?';
-const eraseAttemptSql = `UPDATE attempt SET message = '', late_message = NULL, end_cause = @end_cause WHERE seq = @seq AND attempt = @attempt`;
+const readSql = `SELECT seq, job, policy, checkpoint FROM instance JOIN ended USING (seq) WHERE id = unhex(?, '-')`;
 const eraseSqls = [
   `DELETE FROM feedback WHERE (client_id, dead, owed) IN (${owedOf} WHERE e.seq = @seq)`,
   ...['chunk', 'message', 'log'].map((table) => `DELETE FROM ${table} WHERE seq = @seq`),
-  `UPDATE ended SET message = '', late_message = NULL, signals = NULL, unseen = NULL, checkpoint = @checkpoint, end_cause = @end_cause WHERE seq = @seq`,
+  `UPDATE attempt SET message = '', late_message = NULL WHERE seq = @seq`,
+  `UPDATE ended SET message = '', late_message = NULL, signals = NULL, unseen = NULL, checkpoint = @checkpoint WHERE seq = @seq`,
   'UPDATE instance SET job = @job, policy = @policy WHERE seq = @seq',
 ];
 
@@ -50,8 +42,6 @@ export function* erase(writer: Writer, ids: readonly string[]): BackgroundWork<v
 function eraseRun(db: Database, id: string): void {
   const row = statement<[string], ContentColumns & { seq: number }>(db, readSql).get(id);
   if (row === undefined) return;
-  for (const attempt of statement<[number], EndColumns>(db, attemptsSql).all(row.seq))
-    statement(db, eraseAttemptSql).run({ ...attempt, end_cause: keptCause(attempt) });
   const erased = erasedColumns(row);
   for (const text of eraseSqls) statement(db, text).run(erased);
 }

@@ -1,5 +1,5 @@
 import type { GroupLimits } from '../../group-limits.js';
-import { endCauseOf } from '../../../../../shared/job/ends/older-ends.js';
+import { endCauseOf } from '../../../../../shared/job/ends/end-cause.js';
 import type { WorkerIdentity } from '../../queue-rows.js';
 import type { CommitBatch, HeldEpoch } from '../../queue-store.js';
 import type { Bounded } from '../../schedule-store.js';
