@@ -18,7 +18,6 @@ import type { JobContext } from './run/job-context.js';
 import type { Outcome } from './run/outcome.js';
 import type { JobPart, PartResult, Runner, RunnerContext } from './run/runner.js';
 import { asKey } from '../../shared/job/names/hashed-names.js';
-import { withTypedTaskId } from './typed/typed-task-id.js';
 import { withGenerated } from './typed/generated-values.js';
 import { type Origin, originKey } from './typed/idle-runners.js';
 import { Checker, type PayloadSchema } from './typed/schema.js';
@@ -102,7 +101,7 @@ export function jobType(definition: Definition): JobType<unknown> {
   for (const name of ['instance_id', 'request_id'])
     if (name in defaults) refuse(name, (defaults as Values)[name], 'it names one submission; give it to job()');
   checkJobFields(withShorthands({ ...defaults, type }));
-  const naming = { scope: isScoped ? `${type}:` : '', isComputed: typeof fields.task_id === 'function' };
+  const scope = isScoped ? `${type}:` : '';
   const result = results && readResult.bind(undefined, results);
   const marked = (runner: Runner, more: Partial<Origin> = {}): Runner =>
     Object.assign(runner, { [originKey]: { nodeGroup: defaults.node_group ?? '', ...more } });
@@ -119,7 +118,8 @@ export function jobType(definition: Definition): JobType<unknown> {
       const given = withShorthands<Values>({ ...inherited, ...own, instance_id: undefined });
       const runsOnce = !given['cron_expression'] && !given['repeat_interval'];
       const { [generatedRemover]: remove, ...computed } = fieldsOf(definition, payloads, payload, runsOnce);
-      const all = withTypedTaskId({ ...computed, ...given }, naming);
+      const all: Values = { ...computed, ...given };
+      if (typeof all['task_id'] === 'string' && all['task_id'] !== '') all['task_id'] = scope + all['task_id'];
       const job = checkJobFields({ ...all, instance_id: options.instance_id, type });
       if (!job.task_id && isSchedule(job)) refuse('task_id', undefined, 'a schedule needs a name of its own');
       if (job.task_id && job.same_type_only === undefined) job[typeCheckOf(job)] ??= true;

@@ -18,7 +18,7 @@ function requestIds(findRequests: () => Promise<RequestRow[]>, admit: (task: str
   return new RequestIds({
     admission: { submit: (jobs) => Promise.resolve(jobs.map((job) => admit(decodeJob(job).task_id))) },
     ownership: { serving: true, requireAccepting: () => undefined },
-    store: { status: { findRequests, findStates } },
+    store: { status: { findRequests, findStates, findLiveTasks: () => Promise.resolve([]) } },
   });
 }
 

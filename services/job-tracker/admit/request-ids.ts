@@ -1,5 +1,6 @@
 /*
- * Answers a job whose request id is stored with the first submission, and passes the others on to the admission.
+ * Answers a job whose request id is stored with the first submission, and passes the others on to the admission. The same
+ * look-up gives jobs the ids under which their tasks are stored (`hashed-tasks.ts`).
  *
  * Order: a batch with request ids waits for one read. Later batches of its groups wait behind it, so jobs keep their
  * order. It also waits for the replies to earlier batches with one of its request ids, so that the read finds those.
@@ -20,12 +21,13 @@ import type { RequestRow } from '../store/request-store.js';
 import type { WithStatus } from '../store/status-store.js';
 import { type Admission, batchJobs } from './admission.js';
 import { refusal, toFirstAnswer } from './answers.js';
+import { findStoredIds, mayNameHashedTask, renamedBytes, renamedFields } from './hashed-tasks.js';
 import { contentHashOf, requestKeyOf } from './request-key.js';
 
 export interface RequestIdDeps {
   admission: Pick<Admission, 'submit'>;
   ownership: Pick<Ownership, 'serving' | 'requireAccepting'>;
-  store: WithStatus<'findRequests' | 'findStates'>;
+  store: WithStatus<'findRequests' | 'findStates' | 'findLiveTasks'>;
 }
 
 /** A job of a batch. An invalid one has only its bytes, and gets its error from the admission. */
@@ -52,13 +54,13 @@ export class RequestIds {
   /** Like `Admission.submit`. */
   submit(jobs: readonly Buffer[], isLate: boolean): Promise<SubmitResult[]> {
     const { admission, ownership } = this.#deps;
-    const isPlain = this.#turns.size === 0 && !jobs.some(hasRequestId);
+    const isPlain = this.#turns.size === 0 && !jobs.some((job) => hasRequestId(job) || mayNameHashedTask(job));
     if (isPlain || !ownership.serving || jobs.length === 0 || jobs.length > batchJobs)
       return admission.submit(jobs, isLate);
     const sent = jobs.map((bytes) => read(bytes, isLate));
     const groups = new Set(sent.flatMap(({ job }) => job?.node_group ?? []));
     const keys = new Set(sent.flatMap(({ key }) => key ?? []));
-    const lookedUp = after(this.#replies, keys).then(() => this.#answerStored(sent));
+    const lookedUp = after(this.#replies, keys).then(() => Promise.all([this.#answerStored(sent), this.#rename(sent)]));
     const turn = Promise.allSettled([after(this.#turns, groups), lookedUp]).then(() => lookedUp);
     const replies = turn.then(() => this.#admit(sent, isLate));
     hold(this.#turns, groups, turn);
@@ -98,6 +100,21 @@ export class RequestIds {
     });
     // A repetition within the batch shares the refusal of the first job.
     return sent.map(({ result, key }) => result ?? firsts.get(key)?.result ?? {});
+  }
+
+  async #rename(sent: readonly SentJob[]): Promise<void> {
+    const jobs = sent.flatMap((each) => (each.job && !each.job.parent ? [{ each, job: each.job }] : []));
+    for (const [group, own] of Map.groupBy(jobs, ({ job }) => job.node_group)) {
+      const storedId = await findStoredIds(
+        this.#deps.store,
+        group,
+        own.map(({ job }) => job),
+      );
+      for (const { each, job } of own) {
+        const fields = renamedFields(job, storedId);
+        if (fields !== undefined) each.bytes = renamedBytes(each.bytes, fields);
+      }
+    }
   }
 
   async #answerStored(sent: readonly SentJob[]): Promise<void> {

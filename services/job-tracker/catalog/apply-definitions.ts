@@ -22,8 +22,10 @@ import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { ReceivedOf, ReplyOf } from '../../../shared/grpc/methods.js';
 import { refuse } from '../../../shared/job/field-checks.js';
 import { groupCheck, taskIdCheck } from '../../../shared/job/job-names.js';
+import { findStoredIds, renamedFields } from '../admit/hashed-tasks.js';
 import type { Ownership } from '../lead/ownership.js';
 import type { OwnedGroups, OwnedPartition } from '../queue/owned-groups.js';
+import type { WithStatus } from '../store/status-store.js';
 import { allApplied, type Applied, appliedEntries, type RecordedChange, type Step } from './applied.js';
 import type { Entry } from './catalog.js';
 import { requireRoom } from './entry-borders.js';
@@ -32,11 +34,12 @@ import { checkedSchedules, type DeclaredScheduleDeps, DeclaredSchedules } from '
 import type { StartedSchedule } from '../manage/schedules/schedule-control.js';
 import { restoreSchedule } from './restore-schedule.js';
 import { putSchedule } from './put-schedule.js';
-import { recordUnowned } from './unowned-schedules.js';
+import { countedEntries, recordUnowned } from './unowned-schedules.js';
 
 export interface DefinitionDeps extends DeclaredScheduleDeps {
   ownership: Pick<Ownership, 'require' | 'requireAccepting' | 'notOwner'>;
   groups: Pick<OwnedGroups, 'partitions'>;
+  store: DeclaredScheduleDeps['store'] & WithStatus<'findLiveTasks'>;
 }
 
 type Request = ReceivedOf<'ScheduleService/ApplyDefinitions'>;
@@ -68,7 +71,7 @@ export class Definitions {
     };
   }
 
-  /** Throws INVALID_ARGUMENT, NOT_CHANGEABLE, NOT_FOUND, NOT_PERMITTED, OLDER_TRACKER, NOT_OWNER, and the errors of the store. */
+  /** Throws INVALID_ARGUMENT, NOT_CHANGEABLE, NOT_FOUND, NOT_PERMITTED, NOT_OWNER, and the errors of the store. */
   async apply(given: Request, record: Recorder, checkStart?: StartCheck): Promise<Reply> {
     const { node_group: nodeGroup } = given;
     groupCheck(nodeGroup, 'node_group');
@@ -79,7 +82,9 @@ export class Definitions {
       jobs: checkedSchedules(nodeGroup, given.jobs),
       failure_handlers: checkedHandlers(nodeGroup, given.failure_handlers),
     };
-    return this.#inTurn(nodeGroup, () => this.#apply(request, record, checkStart));
+    return this.#inTurn(nodeGroup, async () =>
+      this.#apply({ ...request, jobs: await this.#withStoredIds(nodeGroup, request.jobs) }, record, checkStart),
+    );
   }
 
   /** Handles a request with `unowned`. Throws INVALID_ARGUMENT, NOT_OWNER, and the errors of the store. */
@@ -89,7 +94,9 @@ export class Definitions {
     checkDeclaredJobs(nodeGroup, jobs as never);
     for (const job of jobs) taskIdCheck(job.task_id, 'task_id');
     this.#deps.ownership.require(nodeGroup);
-    return this.#inTurn(nodeGroup, async () => ({ changes: await recordUnowned(this.#deps, request) }));
+    return this.#inTurn(nodeGroup, async () => ({
+      changes: await recordUnowned(this.#deps, { ...request, jobs: await this.#withStoredIds(nodeGroup, jobs) }),
+    }));
   }
 
   /** Throws INVALID_ARGUMENT, NOT_OWNER, and the errors of `putSchedule`. */
@@ -99,9 +106,10 @@ export class Definitions {
   ): Promise<ReplyOf<'ScheduleService/PutSchedule'>> {
     groupCheck(nodeGroup, 'node_group');
     if (given === null) return refuse('job', undefined, 'give the schedule');
-    const [job] = checkedSchedules(nodeGroup, [given]) as [Job__Output];
-    return this.#inTurn(nodeGroup, () => {
+    const checked = checkedSchedules(nodeGroup, [given]);
+    return this.#inTurn(nodeGroup, async () => {
       const { requireSameEpoch } = this.#fence(nodeGroup);
+      const [job] = (await this.#withStoredIds(nodeGroup, checked)) as [Job__Output];
       return putSchedule(this.#deps, { job, isSameTypeOnly: given.same_type_only, requireSameEpoch, record });
     });
   }
@@ -111,6 +119,16 @@ export class Definitions {
     return this.#inTurn(name.nodeGroup, () =>
       restoreSchedule(this.#deps, name, this.#fence(name.nodeGroup).requireSameEpoch),
     );
+  }
+
+  /** Gives schedules the ids under which they are stored, or were applied before. */
+  async #withStoredIds(nodeGroup: string, jobs: readonly Job__Output[]): Promise<Job__Output[]> {
+    const { catalog, store } = this.#deps;
+    await catalog.refresh();
+    const owned = allApplied(catalog).flatMap((each) => (each.nodeGroup === nodeGroup ? each.schedules : []));
+    const counted = catalog.documents(countedEntries).get(nodeGroup)?.value ?? [];
+    const storedId = await findStoredIds(store, nodeGroup, jobs, new Set([...owned, ...counted].map(([task]) => task)));
+    return jobs.map((job) => ({ ...job, ...renamedFields(job, storedId) }));
   }
 
   /** Returns the partition of a group, and a check that this tracker has owned it ever since. Throws NOT_OWNER. */

@@ -17,7 +17,7 @@ import { type DeclaredScheduleDeps, hashOf, refuseCircleAmong, refuseSingleJob }
 import { requireRoom } from './entry-borders.js';
 
 /** The hashes of a group by task, oldest first. */
-const countedEntries: DocumentKind<[taskId: string, hash: string][]> = 'counted';
+export const countedEntries: DocumentKind<[taskId: string, hash: string][]> = 'counted';
 /** Limits of the documents, which each tracker keeps in memory. A group forgets its oldest tasks. */
 const [maxTasks, maxEntries] = [10_000, 1_000];
 

@@ -1,5 +1,4 @@
-/* Lets every request name a typed or imported job by the text that its task id is a hash of. */
-import { LtsError } from '../../../shared/errors/lts-error.js';
+/* Lets every request name a task that is stored under a hash by its text. */
 import type { Handlers } from '../../../shared/grpc/handlers.js';
 import { hashedTaskIds } from '../../../shared/job/names/hashed-names.js';
 import { isTaskId } from '../../../shared/job/names/name-rule.js';
@@ -28,12 +27,6 @@ async function exists(store: Store, request: TaskRequest, taskId: string, isAbou
   );
 }
 
-/** Adds to an error that the text of the request also stands for another task. */
-function withOtherTask(error: unknown, taskId: string): unknown {
-  if (error instanceof LtsError) error.message += `; a typed or imported job of that name has the task id ${taskId}`;
-  return error;
-}
-
 /** Returns handlers that replace the `task_id` of a request by its hash, if only the hash names a task. */
 export function withHashedTaskIds(handlers: Handlers, store: Store): Handlers {
   return {
@@ -49,14 +42,9 @@ export function withHashedTaskIds(handlers: Handlers, store: Store): Handlers {
             if (await exists(store, request as TaskRequest, taskId, isAboutSchedules)) return taskId;
           return undefined;
         };
-        return firstKnown([text, ...hashed]).then(async (taskId = text) => {
-          try {
-            return await handle(Object.assign(request as object, { task_id: taskId }) as typeof request, call);
-          } catch (error) {
-            const other = taskId === text ? await firstKnown(hashed) : undefined;
-            throw other === undefined ? error : withOtherTask(error, other);
-          }
-        });
+        return firstKnown([text, ...hashed]).then((taskId = text) =>
+          handle(Object.assign(request as object, { task_id: taskId }) as typeof request, call),
+        );
       }),
   };
 }

@@ -45,6 +45,8 @@ export interface StatusStore extends JournalQueries, ScheduleQueries, KeyQueries
   findOwed(ids: readonly string[]): Promise<string[]>;
   /** Returns the first submissions of these request keys, without those that are not stored. */
   findRequests(keys: readonly string[]): Promise<RequestRow[]>;
+  /** Returns those of these task ids that a schedule or a live single job of the group has. */
+  findLiveTasks(nodeGroup: string, taskIds: readonly string[]): Promise<string[]>;
   /** Returns the states of these instances, without those that do not exist. */
   findStates(ids: readonly string[]): Promise<KnownState[]>;
   /**

@@ -48,6 +48,8 @@ function statusOf(status: StatusStore): StatusStore {
     listDefinitions: (group, taskId) => status.listDefinitions(group, storedFormOf(taskId)),
     listPastPeriods: (after, limit) => status.listPastPeriods(toStored(after), limit).then(allGiven),
     findPastPeriods: (group, taskId) => status.findPastPeriods(group, storedFormOf(taskId)).then(toGiven),
+    findLiveTasks: async (group, taskIds) =>
+      (await status.findLiveTasks(group, taskIds.map(storedFormOf))).map(givenFormOf),
     findSchedule: (group, taskId) => status.findSchedule(group, storedFormOf(taskId)).then(toGiven),
     findPastSchedule: (group, taskId) => status.findPastSchedule(group, storedFormOf(taskId)).then(toGiven),
   };

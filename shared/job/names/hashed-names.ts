@@ -1,6 +1,6 @@
 /*
- * Typed jobs and the importers replace a name by a hash unless 0.24.0 accepts it as a task id. These rules are frozen: with
- * others, a stored job would not be recognized as the duplicate of a new one, nor an imported schedule at the next import.
+ * Up to 0.25.0, typed jobs and the importers replaced a task id by a hash unless it had the form of `olderTaskIdForm`.
+ * Stores still have such tasks, so these rules are frozen. Long keys of typed jobs are hashed in the same way.
  */
 import { createHash } from 'node:crypto';
 import { olderTaskIdForm } from './older-names.js';
@@ -13,7 +13,7 @@ function hashOf(text: string, digits: number): string {
   return createHash('sha256').update(text).digest('hex').slice(0, digits);
 }
 
-/** Returns the task id of a typed job for any text. Different texts stay different. */
+/** Returns the hash that typed jobs have made of a text. Different texts stay different. */
 export function asTaskId(text: string): string {
   if (olderTaskIdForm.test(text)) return text;
   const hash = hashOf(text, 24);
@@ -25,7 +25,7 @@ export function asKey(text: string): string {
   return Array.from(text).length <= maxLength ? text : asTaskId(text);
 }
 
-/** Returns the name that an importer gives a job or group in place of its own. */
+/** Returns the name that an importer gives a job or group whose own is not valid. */
 export function importedName(kind: 'job' | 'group', name: string): string {
   return `${kind}-${hashOf(name, 12)}`;
 }

@@ -33,6 +33,18 @@ export function requests(fixture: () => StoreFixture): void {
       ]);
   });
 
+  it('finds the tasks of a group that have a live job or a schedule', async () => {
+    const open = await opened();
+    const { nodeGroup } = admit({ taskId: '订单' });
+    await open.commit([
+      admit({ taskId: '订单' }),
+      enroll({ taskId: 'daily' }),
+      admit({ taskId: 'far', nodeGroup: 'other' }),
+    ]);
+    const found = await open.store.status.findLiveTasks(nodeGroup, ['daily', 'far', 'none', '订单']);
+    expect(found.toSorted()).toEqual(['daily', '订单']);
+  });
+
   it('refuses a second job under one key, and accepts the others of its commit', async () => {
     const open = await opened();
     const [first, others] = [requested('first'), Array.from({ length: 20 }, (_, i) => requested(`t${i}`))];

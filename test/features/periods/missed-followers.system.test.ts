@@ -46,12 +46,15 @@ it('a missing follower stays a problem after the retention and a takeover', asyn
 it.each([
   ['followers', [{ ...leader, followers: ['报表'] }]],
   ['follows_all', [{ ...follower, follows_all: ['load', '报表'] }, leader]],
-])('a typed schedule that %s names by its text is a problem, which gives its task id', async (field, jobs) => {
-  const typed = { task_id: asTaskId('报表'), cron_expression: '0 3 1 * *', ...month };
-  for (const job of [typed, ...jobs]) await office.submit(job);
-  await office.until('02-01T04:10');
-  expect(await problem()).toContain(`${field} needs the task id ${typed.task_id} in place of 报表`);
-});
+])(
+  'a later schedule under a hash that %s names by its text is a problem, which gives its task id',
+  async (field, jobs) => {
+    const typed = { task_id: asTaskId('报表'), cron_expression: '0 3 1 * *', ...month };
+    for (const job of [...jobs, typed]) await office.submit(job);
+    await office.until('02-01T04:10');
+    expect(await problem()).toContain(`${field} needs the task id ${typed.task_id} in place of 报表`);
+  },
+);
 
 it('a follower that comes back with its leader after the retention owes the period', async () => {
   for (const job of [follower, leader]) await office.submit(job);

@@ -201,6 +201,14 @@ export class MemoryStatus implements StatusStore {
     );
   }
 
+  findLiveTasks(nodeGroup: string, taskIds: readonly string[]): Promise<string[]> {
+    return this.#run('findLiveTasks', ({ tables }) =>
+      taskIds.filter((taskId) =>
+        [tables.tasks, tables.schedules].some((all) => all.has(taskKey({ nodeGroup, taskId }))),
+      ),
+    );
+  }
+
   findStates(ids: readonly string[]): Promise<KnownState[]> {
     return this.#run('findStates', ({ tables }) =>
       ids.flatMap((id) => {

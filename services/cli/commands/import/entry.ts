@@ -1,7 +1,7 @@
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import { quoted } from '../../../../shared/errors/quoted.js';
 import { groupForm } from '../../../../shared/job/job-names.js';
-import { olderTaskIdForm } from '../../../../shared/job/names/older-names.js';
+import { isTaskId } from '../../../../shared/job/names/name-rule.js';
 import { formatInstant } from '../../../../shared/schedule/instant.js';
 import { zoneOf } from '../../../../shared/schedule/zone.js';
 import { UsageError } from '../../usage-error.js';
@@ -66,10 +66,10 @@ export class Entry {
     this.notes.push(text);
   }
 
-  /** Sets task and group. A name with other than basic characters is replaced by its hash, as in every release. */
+  /** Sets task and group. A name that is not valid is replaced by its hash. */
   name(task: string, sourceGroup: string): void {
     const group = this.#context.group ?? sourceGroup;
-    const [isTaskValid, isGroupValid] = [olderTaskIdForm.test(task), groupForm.test(group)];
+    const [isTaskValid, isGroupValid] = [isTaskId(task), groupForm.test(group)];
     this.set({
       task_id: isTaskValid ? task : importedName('job', task),
       node_group: isGroupValid ? group : importedName('group', group),

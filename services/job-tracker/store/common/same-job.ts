@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import { dataHashOf, erasedJob, isErasedJob } from './erased-job.js';
+import { hashedTaskIds } from '../../../../shared/job/names/hashed-names.js';
 import { withValidText } from '../../../../shared/job/names/valid-text.js';
 
 /** Whether the bytes are equal or encode equal jobs. Maps have no order on the wire. */
@@ -11,7 +12,11 @@ export function sameJob(stored: Buffer, sent: Buffer): boolean {
       return (
         dataHashOf(stored).equals(dataHashOf(sent)) && isDeepStrictEqual(contentOf(stored), contentOf(erasedJob(sent)))
       );
-    return isDeepStrictEqual(contentOf(stored), contentOf(sent));
+    const [before, now] = [contentOf(stored), contentOf(sent)];
+    // The job may have joined a task under its hash, which has ended since, or the other way round.
+    const isSameTask =
+      hashedTaskIds(now.task_id).includes(before.task_id) || hashedTaskIds(before.task_id).includes(now.task_id);
+    return isDeepStrictEqual(before, isSameTask ? { ...now, task_id: before.task_id } : now);
   } catch {
     return false;
   }
@@ -22,7 +27,7 @@ export function sameJob(stored: Buffer, sent: Buffer): boolean {
  * run is still there, several parts may add it, and workers before 0.15.0 name no root run. Any job may be
  * sent again in another trace, or by a library of another release, which may mend its texts or name its original task id.
  */
-function contentOf(bytes: Buffer): object {
+function contentOf(bytes: Buffer): { task_id: string; parent: object | null } {
   const {
     known_result: _result,
     root_run: _root,

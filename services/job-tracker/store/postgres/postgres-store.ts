@@ -53,6 +53,7 @@ import type { Migration } from './migrate.js';
 import { BlockIndexer } from './search/index-blocks.js';
 import { appendLogs, keepLastRuns, resendFeedback, settleFeedback } from './background-writes.js';
 import { changePastPeriods, findPastPeriods, listPastPeriods } from './past-periods.js';
+import { findLiveTasks } from './reads/live-tasks.js';
 import { findRequests } from './requests.js';
 import { onConnection, openStore } from './open.js';
 import { type CallKind, OrderedCalls, type RunStatement } from './connections/ordered-calls.js';
@@ -162,6 +163,7 @@ class PostgresStore implements QueueStore {
       findPastPeriods,
       listPastPeriods,
       findRequests,
+      findLiveTasks,
       findOwed,
       listDuplicates,
       findSchedule,

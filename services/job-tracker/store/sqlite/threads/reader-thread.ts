@@ -11,6 +11,7 @@ import { InstanceReads } from '../reads/instance-reads.js';
 import { KeyReads } from '../reads/key-reads.js';
 import { ScheduleReads } from '../reads/schedule-reads.js';
 import { QueueReads } from '../reads/queue-reads.js';
+import { findLiveTasks } from '../reads/live-tasks.js';
 import { findRequests } from '../requests.js';
 import { answer, servedBy } from './serve-calls.js';
 import { listReleases, readCounts } from '../statistics.js';
@@ -34,7 +35,15 @@ const callsOf = (db: Database) => ({
     countMessages,
     size: usedBytes,
   }),
-  ...bindAll(db, { ...catalogReads, findPastPeriods, listPastPeriods, findRequests, findOwed, listDuplicates }),
+  ...bindAll(db, {
+    ...catalogReads,
+    findLiveTasks,
+    findPastPeriods,
+    listPastPeriods,
+    findRequests,
+    findOwed,
+    listDuplicates,
+  }),
   close: (): void => void db.close(),
 });
 
