@@ -58,6 +58,8 @@ run('@grpc/proto-loader/build/bin/proto-loader-gen-types.js', [
 ]);
 run(buf, ['build', 'proto', '-o', descriptors[0]]);
 run(buf, ['build', 'node_modules/grpc-health-check/proto', '-o', descriptors[1]]);
+const withoutComments = join(root, types, 'descriptors.binpb');
+run(buf, ['build', 'proto', '--exclude-source-info', '--as-file-descriptor-set', '-o', withoutComments]);
 
 /** Returns proto files and their imports in the JSON form of protobufjs. */
 function toJson(paths) {
@@ -68,8 +70,10 @@ function toJson(paths) {
 
 for (const [file, name, text] of [
   ['contract-json.ts', 'contractJson', toJson(files)],
+  ['descriptors.ts', 'descriptorsBase64', readFileSync(withoutComments, 'base64')],
   ['job-json.ts', 'jobJson', toJson(['lts/v1/job.proto'])],
   ['version.ts', 'version', version],
 ])
   writeFileSync(join(root, types, file), `export const ${name}: string = ${JSON.stringify(text)};\n`);
+rmSync(withoutComments);
 writeFileSync(stampFile, stamp);

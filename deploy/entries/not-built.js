@@ -7,7 +7,7 @@ import { join } from 'node:path';
 
 // All names of the libraries. Node.js checks imported names before it runs any module, and would report a missing one.
 export let DoNotRetry, JobClient, JobFailed, LtsError, Outcome, Postpone, RetryLater, RunAborted, Scheduler, StepFailed;
-export let TaskTracker, createLogger, durable, jobType, joinMetrics, newId, outboxRow, runOnce, sqlOutbox, stream;
+export let TaskTracker, createLogger, durable, jobType, joinMetrics, newId, outboxRow, outboxSchema, runOnce, stream;
 export let testScheduler, withHooks;
 
 const root = join(import.meta.dirname, '../..');

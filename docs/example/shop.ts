@@ -1,5 +1,5 @@
 import type { Database } from 'better-sqlite3';
-import { type JobClient, sqlOutbox } from 'light-task-scheduler/client';
+import { type JobClient, outboxRow, outboxSchema } from 'light-task-scheduler/client';
 import { jobType } from 'light-task-scheduler/job-type';
 import type { Runners } from 'light-task-scheduler/worker';
 import { z } from 'zod';
@@ -12,7 +12,6 @@ const ofOrder = { node_group: 'shop', payload: Order, max_retry_times: 5, limit_
 const mail = jobType({ ...ofOrder, type: 'mail', task_id: ({ id }) => id, scope_ids: true });
 const pdf = jobType({ ...ofOrder, type: 'pdf', task_id: ({ id }) => id, scope_ids: true });
 const report = jobType({ type: 'report', node_group: 'shop', task_id: 'report', cron_expression: '0 2 * * *' });
-const outbox = sqlOutbox({ dialect: 'sqlite' });
 
 /** An order from 1,000 on gets its invoice only if someone approves within three days. */
 function invoiceOf(order: Order) {
@@ -29,14 +28,15 @@ export const runnersOf = (db: Database, { sendMail, savePdf }: Outside): Runners
 });
 
 export async function openShop(db: Database, client: JobClient) {
-  db.exec(`CREATE TABLE IF NOT EXISTS orders (id INTEGER PRIMARY KEY, customer text, cents integer); ${outbox.schema}`);
-  client.relay(outbox, { query: (sql, values) => db.prepare(sql).all(values) });
+  db.exec('CREATE TABLE IF NOT EXISTS orders (id INTEGER PRIMARY KEY, customer text, cents integer)');
+  db.exec(outboxSchema('sqlite'));
+  client.relay({ dialect: 'sqlite', query: (sql, values) => db.prepare(sql).all(values) });
   await client.limits.setGroup({ node_group: 'shop', key_max_running: 1 });
   await client.apply({ owner: 'shop', revision: 1, jobs: [report.job(null)] });
   return {
     place: db.transaction((order: Order) => {
-      const { sql, values } = outbox.insert([mail.job(order), invoiceOf(order)]);
-      db.prepare(sql).run(values);
+      const enqueue = db.prepare('INSERT INTO lts_submit (node_group, job) VALUES (:node_group, :job)');
+      for (const job of [mail.job(order), invoiceOf(order)]) enqueue.run(outboxRow(job));
       db.prepare('INSERT INTO orders VALUES (:id, :customer, :cents)').run(order);
     }),
     approve: (id: number) =>

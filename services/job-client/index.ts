@@ -31,19 +31,15 @@ export type { JobResult, ResultHandler, ResultSubscription } from './results/res
 export type { AppliedDefinitions, Definitions } from './schedules/apply.js';
 export type { NewCalendar } from './schedules/calendars.js';
 export type { NewBackfill, NewPreview, NewTrigger, ScheduleChange, ScheduleFilter } from './schedules/schedules.js';
-export { outboxRow } from './transactional/outbox-row.js';
-export { sqlOutbox } from './transactional/sql-outbox.js';
+export { outboxRow, outboxSchema } from './transactional/outbox-row.js';
 export type {
   DuplicateRow,
   FlushResult,
-  OutboxInsert,
   OutboxRow,
   OutboxStatus,
   RefusedRow,
   Relay,
   RelayOptions,
-  SqlOutbox,
-  SqlOutboxOptions,
   SubmitRow,
   SubmitRowOptions,
 } from './transactional/types.js';

@@ -60,7 +60,7 @@ import { fromValues } from './submit/pending-job.js';
 import { refusedValue, ResultList } from './submit/submitter.js';
 import { atTestTime } from './submit/test-time.js';
 import { withSendSpan } from './submit/send-span.js';
-import type { Relay, RelayOptions, SqlOutbox } from './transactional/types.js';
+import type { Relay, RelayOptions } from './transactional/types.js';
 import { Workflows } from './workflows/workflows.js';
 import { sendBatch } from './submit/send-batch.js';
 
@@ -244,10 +244,10 @@ export class JobClient {
     return (await list.all()).map((result, index) => withReaderOf(jobs[index], result));
   }
 
-  /** Submits the committed rows of an outbox, until the relay or the client is closed. Start one in every replica. */
-  relay(outbox: SqlOutbox, options: RelayOptions): Relay {
+  /** Submits the committed rows of lts_submit, until the relay or the client is closed. Start one in every replica. */
+  relay(options: RelayOptions): Relay {
     this.#requireOpen();
-    return this.#deps.relays.start(outbox, options);
+    return this.#deps.relays.start(options);
   }
 
   /**

@@ -1,4 +1,4 @@
-import { type DescField, type DescMessage, ScalarType } from '@bufbuild/protobuf';
+import type { DescField, DescMessage } from '@bufbuild/protobuf';
 import { joinedCron } from '../job/check-schedule.js';
 import { refuseDelay } from '../definitions/checks.js';
 import { LtsError } from '../errors/lts-error.js';
@@ -7,6 +7,7 @@ import { refuse } from '../job/field-checks.js';
 import { withDelay, withEndlessRepeat } from '../job/library/shorthands.js';
 import { withTimes } from '../job/library/written-times.js';
 import { durationFields } from '../job/new-fields.js';
+import { loadBufProtobuf } from '../on-demand.cjs';
 import { ExactNumber } from '../text/exact-json.js';
 import type { Clock } from '../time/clock.js';
 import { parseDuration } from '../time/duration.js';
@@ -83,6 +84,7 @@ function refuseNoRuns(job: Members): void {
 }
 
 function valueOf(field: DescField, value: unknown, clock: Clock): unknown {
+  const { ScalarType } = loadBufProtobuf();
   // In the job of an update, a missing count means that it stays.
   const isNewJob = field.parent.name.startsWith('SubmitJob') && hasMembers(value);
   // The encoding drops a 0, and a missing count means "without end".

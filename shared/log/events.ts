@@ -89,6 +89,7 @@ export const events = {
   'outbox.refused': 'A row of the outbox was refused permanently. It stays in the table with its error.',
   'outbox.postponed': 'The rows of a group could not be submitted now. They stay in the outbox and are tried again.',
   'outbox.old': 'A row of the outbox has waited for more than 5 minutes. Logged every minute while there is one.',
+  'outbox.unmoved': 'The table lts_outbox has rows, which no relay submits. Run "lts outbox move".',
   'outbox.failed': 'A query of the relay has failed and is retried, or a callback of the application has thrown.',
   'stream.connected': 'A stream to a tracker is open. After an outage, the line has `outageMs` and `failures`.',
   'stream.lost':

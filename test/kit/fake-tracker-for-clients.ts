@@ -6,7 +6,7 @@ import {
   type UntypedHandleCall,
 } from '@grpc/grpc-js';
 import { LtsError } from '../../shared/errors/lts-error.js';
-import { contract, type Raw, rawContract } from '../../shared/grpc/contract.js';
+import { contract, rawContract } from '../../shared/grpc/contract.js';
 import type { CancelJobRequest__Output } from '../../shared/grpc/generated/lts/v1/CancelJobRequest.js';
 import type { CancelJobResponse } from '../../shared/grpc/generated/lts/v1/CancelJobResponse.js';
 import type { ClusterMap } from '../../shared/grpc/generated/lts/v1/ClusterMap.js';
@@ -14,8 +14,6 @@ import type { Instance } from '../../shared/grpc/generated/lts/v1/Instance.js';
 import type { Job__Output } from '../../shared/grpc/generated/lts/v1/Job.js';
 import type { ListInstancesRequest__Output } from '../../shared/grpc/generated/lts/v1/ListInstancesRequest.js';
 import type { ListInstancesResponse } from '../../shared/grpc/generated/lts/v1/ListInstancesResponse.js';
-import type { SubmitJobsRequest__Output } from '../../shared/grpc/generated/lts/v1/SubmitJobsRequest.js';
-import type { SubmitJobsResponse } from '../../shared/grpc/generated/lts/v1/SubmitJobsResponse.js';
 import type { SubmitResult } from '../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import type { WatchClusterResponse } from '../../shared/grpc/generated/lts/v1/WatchClusterResponse.js';
 import type { WatchFeedbackRequest__Output } from '../../shared/grpc/generated/lts/v1/WatchFeedbackRequest.js';
@@ -23,6 +21,7 @@ import type { WatchFeedbackResponse } from '../../shared/grpc/generated/lts/v1/W
 import { createHandlers } from '../../shared/grpc/handlers.js';
 import { decodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import { createServer, listen } from '../../shared/grpc/listen.js';
+import { SubmitStreams } from '../../shared/grpc/submit-streams.js';
 import { silentLogger } from '../../shared/log/logger.js';
 
 /** A receiver of results that is connected to a FakeTrackerForClients. */
@@ -72,9 +71,7 @@ export class FakeTrackerForClients {
   async start(port = 0): Promise<this> {
     const handlers = createHandlers(silentLogger);
     this.#server.addService(rawContract.JobService.service, {
-      SubmitJobs: handlers.unary<Raw<SubmitJobsRequest__Output>, SubmitJobsResponse>(async (request) => ({
-        results: await this.#submit(request.jobs, request.from_fail_store),
-      })) as UntypedHandleCall,
+      ...new SubmitStreams().handlers(handlers, (jobs, late) => this.#submit(jobs, late)),
       CancelJob: handlers.unary<CancelJobRequest__Output, CancelJobResponse>((request, { metadata }) => {
         this.cancelMetadata.push(metadata);
         this.cancels.push(request);

@@ -1,7 +1,7 @@
 // The database of an application that uses the transactional outbox, through the drivers that the guide shows.
 import Database from 'better-sqlite3';
 import pg from 'pg';
-import type { RelayOptions } from '../../services/job-client/index.js';
+import { type JobInput, outboxRow, type RelayOptions, type SubmitRowOptions } from '../../services/job-client/index.js';
 
 interface Statement {
   sql: string;
@@ -61,5 +61,20 @@ function openSqlite(path: string): Omit<OutboxDatabase, 'commit'> {
       return async (end) => void connection.exec(end).close();
     },
     close: async () => void db.close(),
+  };
+}
+
+/** Returns the statement that inserts jobs into lts_submit, and their ids. */
+export function insertOf(
+  dialect: OutboxDatabase['dialect'],
+  jobs: readonly JobInput[],
+  options?: SubmitRowOptions,
+): Statement & { ids: string[] } {
+  const rows = jobs.map((job) => outboxRow(job, options));
+  const list = dialect === 'sqlite' ? 'json_each(?)' : 'json_array_elements($1) WITH ORDINALITY AS list (value, key)';
+  return {
+    sql: `INSERT INTO lts_submit (node_group, job) SELECT value ->> 'node_group', value ->> 'job' FROM ${list} ORDER BY key`,
+    values: [JSON.stringify(rows)],
+    ids: rows.map(({ job }) => (JSON.parse(job) as { instance_id: string }).instance_id),
   };
 }

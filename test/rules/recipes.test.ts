@@ -6,12 +6,12 @@ it('the recipes for frameworks are the code of the tested applications', () => {
   const recipes = allBlocks.flatMap(({ notRun = '', text }) =>
     (/test\/features\/(?:bundlers\/ne[sx]t|outbox\/orms)\/\S+/.exec(notRun) ?? []).map((file) => ({ file, text })),
   );
-  expect(recipes).toHaveLength(10);
+  expect(recipes).toHaveLength(8);
   for (const { file, text } of recipes) expect(readPage(file)).toContain(text);
 });
 
 it('the lines for ORMs are the code of the tested applications', () => {
-  const rows = [...readPage('docs/reference/library-outbox.md').matchAll(/^\| ([\w .]+) \| `(.+)` \| `(.+)` \|$/gm)];
+  const rows = [...readPage('docs/reference/outbox.md').matchAll(/^\| ([\w .]+) \| `(.+)` \| `(.+)` \|$/gm)];
   expect(rows).toHaveLength(8);
   for (const [, library = '', insert, query] of rows) {
     const name = library.toLowerCase().replace('.js', '').replace(' on ', '-');

@@ -43,13 +43,21 @@ describe.each(releasesWith('outboxes'))('the rows that release %s has left in bo
     await startDurableTracker(services);
     expect(await services.printAll(Object.keys(printed))).toMatchObject(printed);
 
+    const from = ['--from', applicationUrl(services)];
+    expect(await lts.json('outbox', 'status', ...from)).toMatchObject({ waiting: 4, refused: 1, unmoved: 4 });
     startRecordingWorker(services);
-    startRelay(services);
+    const relay = startRelay(services);
+    await eventually(() => relay.logged('outbox.unmoved').length > 0);
+    await eventually(async () =>
+      (await services.run<{ count: string }[]>('problem list')).some(({ count }) => Number(count) === 5),
+    );
+    expect(effects(services, 'lts_outbox')).toEqual([]);
+    expect(await lts.json('outbox', 'move', ...from)).toEqual({ moved: 4 });
     await expectRun(services);
     const runs = await services.run<ListedJob[]>('job list');
     expect(runs.map(({ instance_id }) => ({ instance_id }))).toEqual(expect.arrayContaining(ids));
 
-    await lts.json('outbox', 'resend', '--new-ids', '--from', applicationUrl(services));
+    await lts.json('outbox', 'resend', '--new-ids', ...from);
     await expectRun(services, 'refused');
     for (const table of outboxTables)
       await eventually(async () => (await database.query(`SELECT seq FROM ${table}`, [])).length === 0);

@@ -5,7 +5,7 @@ import type { OutboxDatabase } from '../kit/outbox-database.js';
 import { lastingPort } from '../kit/ports.js';
 import type { ServiceProcess } from '../kit/service-process.js';
 import { startDurableTracker } from './scenario-durable.js';
-import { applicationDatabase, libraryUrl } from './scenario-state.js';
+import { applicationDatabase, libraryUrl, type OldOutboxLibrary } from './scenario-state.js';
 import { type ListedJob, type Printed, Services } from './services.js';
 
 /** The tables. Each has the jobs of one key, which has its name and runs in order. */
@@ -61,7 +61,8 @@ async function leaveRefusedRows(services: Services, database: OutboxDatabase, in
  * which is first. A fourth row of `lts_submit` is plain JSON, which has no id.
  */
 export async function playOutboxes(services: Services): Promise<Printed> {
-  const { outboxRow, sqlOutbox } = (await import(libraryUrl(services, 'job-client'))) as typeof Library;
+  const { outboxRow, sqlOutbox } = (await import(libraryUrl(services, 'job-client'))) as typeof Library &
+    OldOutboxLibrary;
   await startDurableTracker(services);
   const database = applicationDatabase(services);
   const outbox = sqlOutbox({ dialect: database.dialect });

@@ -128,16 +128,27 @@ async function leaveWaitingRuns(services: Services): Promise<void> {
   await services.until('the sleeper sleeps', (count) => count('sleeper', 'WAITING') === 1);
 }
 
+/** The calls for lts_outbox, which the recorded releases have. */
+export interface OldOutboxLibrary {
+  sqlOutbox(options: { dialect: string }): {
+    schema: string;
+    insert(jobs: Library.JobInput[]): Parameters<OutboxDatabase['commit']>[0];
+  };
+}
+interface OldOutboxClient {
+  relay(outbox: object, options: Pick<Library.RelayOptions, 'query'>): Library.Relay;
+}
+
 /** Leaves two rows that wait, and one whose job has run, as after a relay that was killed before its delete. */
 async function leaveOutboxRows(services: Services, library: typeof Library, client: Library.JobClient): Promise<void> {
   const database = applicationDatabase(services);
-  const outbox = library.sqlOutbox({ dialect: database.dialect });
+  const outbox = (library as unknown as OldOutboxLibrary).sqlOutbox({ dialect: database.dialect });
   const row = (n: number): ReturnType<typeof outbox.insert> =>
     outbox.insert([{ task_id: `outbox-${n}`, node_group: 'work', type: 'record', payload: `outbox ${n}` }]);
   const first = row(1);
   await database.exec(outbox.schema);
   await database.commit(first);
-  const relay = client.relay(outbox, { query: database.query });
+  const relay = (client as unknown as OldOutboxClient).relay(outbox, { query: database.query });
   await services.until('the first row has run', (count) => count('outbox-1', 'SUCCEEDED') === 1);
   await relay.close();
   await database.commit(first, row(2), row(3));

@@ -2,7 +2,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { JobClient, sqlOutbox } from '../../services/job-client/index.js';
+import { JobClient, outboxSchema } from '../../services/job-client/index.js';
 import { type NoticeReceiverFixture, startNoticeReceiver } from '../kit/channels/notice-receiver.js';
 import { eventually } from '../kit/eventually.js';
 import { lastingPort } from '../kit/ports.js';
@@ -10,6 +10,7 @@ import { sized } from '../kit/sized.js';
 import { releasesWith, unpack } from './fixtures.js';
 import { Release } from './release.js';
 import { postponeDeadlines, restored } from './restore.js';
+import { applicationUrl } from './scenario-outboxes.js';
 import {
   applicationDatabase,
   declared,
@@ -91,11 +92,13 @@ async function expectOutbox(services: Services, client: JobClient): Promise<void
   const database = applicationDatabase(services);
   onTestFinished(() => database.close());
   expect(await database.query('SELECT 1 FROM lts_outbox', [])).toHaveLength(3);
-  const relay = client.relay(sqlOutbox({ dialect: database.dialect }), { query: database.query });
+  await database.exec(outboxSchema(database.dialect));
+  expect(await lts.json('outbox', 'move', '--from', applicationUrl(services))).toEqual({ moved: 3 });
+  const relay = client.relay({ dialect: database.dialect, query: database.query });
   await untilSucceeded(services, 'outbox-2', 'outbox-3');
   await relay.flush();
   await relay.close();
-  expect(await database.query('SELECT 1 FROM lts_outbox', [])).toEqual([]);
+  expect(await database.query('SELECT 1 FROM lts_outbox UNION SELECT 1 FROM lts_submit', [])).toEqual([]);
   expect(effects(services, 'outbox').toSorted()).toEqual(['outbox 1', 'outbox 2', 'outbox 3']);
 }
 

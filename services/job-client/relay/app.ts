@@ -11,7 +11,7 @@ import { wireClient } from '../wire-client.js';
 import type { RelayConfig } from './config.js';
 import { Database } from './database/database.js';
 import { DatabaseRelay } from './database-relay.js';
-import { findTables } from './tables.js';
+import { findOutbox } from './tables.js';
 
 export interface RelayOptions {
   url: string;
@@ -81,8 +81,7 @@ export async function emptyOutbox(url: string): Promise<void> {
   const database = new Database(url, undefined);
   try {
     // The test may create the table later. If it does not, the relay reports that.
-    const { tables } = await findTables(database).catch(() => ({ tables: [] }));
-    for (const table of tables) await database.change(`DELETE FROM ${table}`, []);
+    if (await findOutbox(database).catch(() => undefined)) await database.change('DELETE FROM lts_submit', []);
   } finally {
     database.close();
   }

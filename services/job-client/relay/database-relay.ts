@@ -6,13 +6,12 @@ import { systemClock, type Timer } from '../../../shared/time/clock.js';
 import { withDeadline } from '../../../shared/time/deadline.js';
 import { callOwner } from '../discover/call-owner.js';
 import type { OutboxRelay } from '../transactional/outbox-relay.js';
-import { OutboxTable } from '../transactional/outbox-table.js';
-import type { RelayTable } from '../transactional/relay-table.js';
 import type { ClientDeps } from '../wire-client.js';
 import type { Database } from './database/database.js';
+import { countOldRows } from './old-outbox.js';
 import { restrictedTable } from './restricted-table.js';
 import { SubmitTable } from './submit-table.js';
-import { countRows, findTables, type TableName } from './tables.js';
+import { countRows, findOutbox } from './tables.js';
 
 const checkEveryMs = 10_000;
 /** Interval of the checks while they fail, as before the application has run its migrations. */
@@ -21,14 +20,14 @@ const callTimeoutMs = 5_000;
 /** Maximum wait for the jobs in flight. Their rows stay, and the next relay gets the same answers. */
 const closeTimeoutMs = 5_000;
 
-/** Runs a relay for each table that a database has, and reports the state of the tables to the trackers. */
+/** Runs a relay once the database has its table, and reports the state of that to the trackers. */
 export class DatabaseRelay {
   readonly #database: Database;
   readonly #client: ClientDeps;
   readonly #log: Logger;
   readonly #groups: readonly string[] | undefined;
   readonly #throttle = new LogThrottle(systemClock);
-  readonly #relays = new Map<TableName, OutboxRelay>();
+  #relay: OutboxRelay | undefined;
   #timer: Timer | undefined;
   #failure = 'the database has not answered yet';
   #isClosed = false;
@@ -42,15 +41,15 @@ export class DatabaseRelay {
     void this.#check();
   }
 
-  /** The reason why the tables cannot be read, or the empty text. */
+  /** The reason why the table cannot be read, or the empty text. */
   get failure(): string {
     return this.#failure;
   }
 
   /** Submits the rows that wait now. Rejects if the database cannot be read. */
   async flush(): Promise<void> {
-    if (this.#relays.size === 0) this.#serve((await findTables(this.#database)).tables);
-    for (const relay of this.#relays.values()) await relay.flush();
+    if (this.#relay === undefined) await findOutbox(this.#database);
+    await this.#serve().flush();
   }
 
   /** Stops the relays, and closes the client and the database. Never rejects. */
@@ -67,13 +66,14 @@ export class DatabaseRelay {
   /** A relay that cannot read its database reports nothing, so that it cannot hide the reports of one that can. */
   async #check(): Promise<void> {
     try {
-      const { tables, place } = await findTables(this.#database);
+      const { place, hasOldTable } = await findOutbox(this.#database);
       if (this.#isClosed) return;
-      this.#serve(tables);
-      const counts = await Promise.all(tables.map((table) => countRows(this.#database, table)));
+      this.#serve();
+      const { refused, oldestAgeMs } = await countRows(this.#database);
+      const unmoved = hasOldTable ? await countOldRows(this.#database) : 0;
       this.#failure = '';
-      const refused = counts.reduce((sum, each) => sum + each.refused, 0);
-      await this.#report(place, refused, Math.max(...counts.map((each) => each.oldestAgeMs)));
+      // The problem for refused rows leads to `lts outbox status`, which names both kinds.
+      await this.#report(place, refused + unmoved, oldestAgeMs);
     } catch (error) {
       this.#failure = messageOf(error);
       if (!this.#isClosed && this.#throttle.shouldLog(this.#failure)) this.#log.error('outbox.failed', { error });
@@ -82,23 +82,11 @@ export class DatabaseRelay {
     if (!this.#isClosed) this.#timer = systemClock.after(delayMs, () => void this.#check());
   }
 
-  #serve(tables: readonly TableName[]): void {
-    for (const name of tables)
-      if (!this.#relays.has(name)) this.#relays.set(name, this.#client.relays.startOn(this.#open(name)));
-    for (const [name, relay] of this.#relays) {
-      if (tables.includes(name)) continue;
-      this.#relays.delete(name);
-      void relay.close();
-    }
-  }
-
-  #open(name: TableName): RelayTable {
-    const database = this.#database;
-    const table =
-      name === 'lts_outbox' && database.dialect !== 'mysql'
-        ? new OutboxTable(database.dialect, (sql, values) => database.rows(sql, values))
-        : new SubmitTable(database, this.#client.clock);
-    return this.#groups === undefined ? table : restrictedTable(table, this.#groups, this.#groupOf);
+  #serve(): OutboxRelay {
+    const table = new SubmitTable(this.#database, this.#client.clock);
+    return (this.#relay ??= this.#client.relays.startOn(
+      this.#groups === undefined ? table : restrictedTable(table, this.#groups, this.#groupOf),
+    ));
   }
 
   readonly #groupOf: GroupOf = async (id) => {

@@ -16,12 +16,12 @@ const scriptRows = jobFieldRows.filter(([name]) => name === 'script');
 export function restrictedTable(table: RelayTable, groups: readonly string[], groupOf: GroupOf): RelayTable {
   const caller: Caller = { name: 'the built-in relay', rights: new Rights(groups.map((group) => `submit:${group}`)) };
   return {
-    name: table.name,
     peek: (skippedGroups) => table.peek(skippedGroups),
     page: async (skippedGroups, lastSeq) => withRefusals(await table.page(skippedGroups, lastSeq), caller, groupOf),
     remove: (rows) => table.remove(rows),
     refuse: (row, error) => table.refuse(row, error),
     counts: () => table.counts(),
+    countOldRows: () => table.countOldRows(),
     lease: (holder) => table.lease(holder),
     release: (holder) => table.release(holder),
   };

@@ -5,10 +5,10 @@ import { derivedId, isId, timeOfId } from '../../../shared/ids.js';
 import { isSchedule } from '../../../shared/job/check-schedule.js';
 import { refuse } from '../../../shared/job/field-checks.js';
 import { expandJob } from '../../../shared/job/short/expand-job.js';
-import { encodeJsonJob } from '../../../shared/json-api/methods.js';
+import { encodeJsonJob } from '../../../shared/json-api/read-message.js';
 import { parseRequest } from '../../../shared/json-api/parse-request.js';
 import type { WaitingRow } from '../transactional/relay-table.js';
-import { maxJobBytes } from '../transactional/sql-outbox.js';
+import { maxJobBytes } from '../transactional/outbox-row.js';
 import { withSqlValues } from './sql-values.js';
 
 /** A row of lts_submit. Drivers return a `bigint` column as number or string. */

@@ -1,12 +1,20 @@
-/** All SQL of the table lts_submit. A list is one parameter in JSON, because databases limit the number of parameters. */
-import { leaseMs, maxPageBytes, maxPageRows } from '../transactional/statements.js';
+/*
+ * All SQL of the outbox. Each statement stands alone, so a pooler may run each in another session. It has only text
+ * parameters and names each once, in order, so that one line of any driver can run them all. A list is one parameter in
+ * JSON, because databases limit the number of parameters.
+ */
 import type { Dialect } from './database/address.js';
 
+/** Time for which a relay is the only one that polls. */
+const leaseMs = 15_000;
+const maxPageRows = 500;
+/** A page with more than one row has at most this many bytes of jobs, which fit into one call. */
+const maxPageBytes = 3 * 1024 * 1024;
 /** A longer text is not read. It has room for a job of 4 MiB whose payload is in base64. */
 export const maxJobTextBytes: number = 6 * 1024 * 1024;
 /** MySQL can index only a short text. */
 export const maxErrorLength = 700;
-/** The row of lts_outbox_relay with the lease for this table. Row 1 is that for lts_outbox. */
+/** The row of lts_outbox_relay with the lease. Relays of earlier releases take row 1 for lts_outbox. */
 const leaseId = 2;
 
 /** The parts in which the statements of the databases differ. */
@@ -21,9 +29,11 @@ interface DialectParts {
   isGroupListed: string;
   /** Deletes the rows of a parameter, which has an array [seq, nonce] for each. */
   remove: string;
+  /** Makes a table of the JSON array in a parameter. `value` has the elements, and `key` their order. MySQL needs none. */
+  elements?: string;
   /** Makes an INSERT that does nothing if its key is in use. */
   insertIfNew(rest: string): string;
-  /** Lists those of the two tables that exist, with `name` and, unless it is the usual one, `schema`. */
+  /** Lists lts_submit and lts_outbox if they exist, with `name` and, unless it is the usual one, `schema`. */
   tables: string;
 }
 
@@ -56,15 +66,17 @@ const dialects: Record<Dialect, DialectParts> = {
       leaseTable,
     ],
     now: postgresNow,
-    number: 'CAST(? AS bigint)',
+    // Without the cast to text, some drivers would convert the parameter, or encode it as JSON once more.
+    number: 'CAST(CAST(? AS text) AS bigint)',
     jobBytes: 'octet_length(job)',
-    isGroupListed: 'node_group IN (SELECT json_array_elements_text(CAST(? AS json)))',
+    isGroupListed: 'node_group IN (SELECT json_array_elements_text(CAST(CAST(? AS text) AS json)))',
     // A wait for a lock would outlast its connection, and so use up the connections of the application.
-    remove: `WITH listed AS (SELECT CAST(value ->> 0 AS bigint) AS seq, value ->> 1 AS nonce FROM json_array_elements(CAST(? AS json)))
+    remove: `WITH listed AS (SELECT CAST(value ->> 0 AS bigint) AS seq, value ->> 1 AS nonce FROM json_array_elements(CAST(CAST(? AS text) AS json)))
       DELETE FROM lts_submit WHERE seq = ANY (ARRAY(SELECT seq FROM lts_submit
         WHERE seq = ANY (ARRAY(SELECT seq FROM listed)) AND nonce = ANY (ARRAY(SELECT nonce FROM listed)) FOR UPDATE SKIP LOCKED))`,
+    elements: 'json_array_elements(CAST(? AS json)) WITH ORDINALITY AS list (value, key)',
     insertIfNew: (rest) => `INSERT ${rest} ON CONFLICT DO NOTHING`,
-    tables: `SELECT relname AS name, nullif(CAST(CAST(relnamespace AS regnamespace) AS text), 'public') AS schema
+    tables: `SELECT CAST(relname AS text) AS name, nullif(CAST(CAST(relnamespace AS regnamespace) AS text), 'public') AS schema
       FROM pg_class WHERE oid IN (to_regclass('lts_submit'), to_regclass('lts_outbox'))`,
   },
   mysql: {
@@ -111,6 +123,7 @@ const dialects: Record<Dialect, DialectParts> = {
     jobBytes: 'length(CAST(job AS blob))',
     isGroupListed: 'node_group IN (SELECT value FROM json_each(?))',
     remove: 'DELETE FROM lts_submit WHERE (seq, nonce) IN (SELECT value ->> 0, value ->> 1 FROM json_each(?))',
+    elements: 'json_each(?)',
     insertIfNew: (rest) => `INSERT ${rest} ON CONFLICT DO NOTHING`,
     tables: "SELECT name FROM sqlite_master WHERE type = 'table' AND name IN ('lts_submit', 'lts_outbox')",
   },
@@ -123,20 +136,17 @@ export function submitSchema(dialect: Dialect): string {
 
 export type SubmitStatements = ReturnType<typeof statementsIn>;
 
-/** @param table the statements `count`, `listRefused` and `resend` fit lts_outbox too */
-export function submitStatements(dialect: Dialect, table = 'lts_submit'): SubmitStatements {
-  const entries = Object.entries(statementsIn(dialects[dialect], table)).map(([name, sql]) => {
+export function submitStatements(dialect: Dialect): SubmitStatements {
+  const entries = Object.entries(statementsIn(dialects[dialect])).map(([name, sql]) => {
     let index = 0;
     return [name, dialect === 'postgres' ? sql.replaceAll('?', () => `$${++index}`) : sql];
   });
   return Object.fromEntries(entries) as SubmitStatements;
 }
 
-function statementsIn(dialect: DialectParts, table: string) {
-  const { now, number, jobBytes, isGroupListed } = dialect;
+function statementsIn(dialect: DialectParts) {
+  const { now, number, jobBytes, isGroupListed, elements = '' } = dialect;
   const waiting = 'FROM lts_submit WHERE error IS NULL';
-  // The jobs of lts_outbox are not text.
-  const jobStart = table === 'lts_submit' ? 'substr(job, 1, 200)' : 'task_id';
   return {
     tables: dialect.tables,
     peek: `SELECT (SELECT seq ${waiting} AND NOT ${isGroupListed} ORDER BY seq DESC LIMIT 1) AS last_seq,
@@ -159,9 +169,20 @@ function statementsIn(dialect: DialectParts, table: string) {
     ),
     release: `DELETE FROM lts_outbox_relay WHERE id = ${leaseId} AND holder = ?`,
     count: `SELECT count(*) - count(error) AS waiting, count(error) AS refused,
-      ${now} - min(CASE WHEN error IS NULL THEN created_at END) AS age FROM ${table}`,
-    listRefused: `SELECT seq, node_group, created_at, error, ${jobStart} AS job FROM ${table}
+      ${now} - min(CASE WHEN error IS NULL THEN created_at END) AS age FROM lts_submit`,
+    listRefused: `SELECT seq, node_group, created_at, error, substr(job, 1, 200) AS job FROM lts_submit
       WHERE error IS NOT NULL AND seq > ${number} ORDER BY seq LIMIT 1000`,
-    resend: `UPDATE ${table} SET instance_id = coalesce(nullif(?, ''), instance_id), error = NULL WHERE seq = ${number} AND error IS NOT NULL`,
+    pageRefused: `SELECT seq, node_group, nonce, created_at, instance_id, error, CASE WHEN ${jobBytes} <= ${maxJobTextBytes} THEN job END AS job
+      FROM lts_submit WHERE error IS NOT NULL AND seq > ${number} ORDER BY seq LIMIT 20`,
+    resend: `UPDATE lts_submit SET instance_id = coalesce(nullif(?, ''), instance_id), error = NULL WHERE seq = ${number} AND error IS NOT NULL`,
+    // A relay of an earlier release that still runs submits a row within the time of a lease.
+    countOld: `SELECT count(*) AS left_rows FROM lts_outbox WHERE error IS NOT NULL OR created_at < ${now} - ${leaseMs}`,
+    pageOld: `SELECT seq, instance_id, node_group, created_at, error, job FROM lts_outbox WHERE seq IN (
+      SELECT seq FROM (SELECT seq, size, sum(size) OVER (ORDER BY seq) AS total FROM (
+        SELECT seq, size FROM lts_outbox ORDER BY seq LIMIT ${maxPageRows}) AS head) AS summed
+      WHERE total <= ${maxPageBytes} OR total = size) ORDER BY seq`,
+    insertMoved: `INSERT INTO lts_submit (node_group, job, created_at, instance_id, error)
+      SELECT value ->> 0, value ->> 1, CAST(value ->> 2 AS bigint), value ->> 3, value ->> 4 FROM ${elements} ORDER BY key`,
+    removeOld: `DELETE FROM lts_outbox WHERE seq IN (SELECT CAST(CAST(value AS text) AS bigint) FROM ${elements})`,
   };
 }

@@ -1,7 +1,9 @@
 import type { Clock } from '../../../shared/time/clock.js';
 import { insertTime } from '../submit/test-time.js';
-import type { OutboxCounts, RelayTable, WaitingRow } from '../transactional/relay-table.js';
-import type { Database } from './database/database.js';
+import { namesOf, type OutboxCounts, type RelayTable, type WaitingRow } from '../transactional/relay-table.js';
+import type { RefusedRow } from '../transactional/types.js';
+import type { Statements } from './database/connection.js';
+import { countOldRows } from './old-outbox.js';
 import { readRowJob, type StoredRow } from './row-job.js';
 import { maxErrorLength, type SubmitStatements, submitStatements } from './submit-sql.js';
 import { countRows } from './tables.js';
@@ -10,12 +12,11 @@ type SubmitRow = WaitingRow & { stored: Pick<StoredRow, 'nonce' | 'instance_id'>
 
 /** The table lts_submit, into which any SQL can insert a job as JSON. */
 export class SubmitTable implements RelayTable {
-  readonly name = 'lts_submit';
-  readonly #database: Database;
+  readonly #database: Statements;
   readonly #sql: SubmitStatements;
   readonly #clock: Clock;
 
-  constructor(database: Database, clock: Clock) {
+  constructor(database: Statements, clock: Clock) {
     this.#database = database;
     this.#clock = clock;
     this.#sql = submitStatements(database.dialect);
@@ -50,7 +51,28 @@ export class SubmitTable implements RelayTable {
   }
 
   counts(): Promise<OutboxCounts> {
-    return countRows(this.#database, this.name);
+    return countRows(this.#database);
+  }
+
+  countOldRows(): Promise<number> {
+    return countOldRows(this.#database);
+  }
+
+  /** Yields the refused rows with the ids of their jobs, oldest first. A job that cannot be read has none. */
+  async *refusedRows(): AsyncGenerator<RefusedRow & { seq: string }> {
+    for (let after = '0'; ;) {
+      const rows = await this.#database.rows<StoredRow & { error: string }>(this.#sql.pageRefused, [after]);
+      if (rows.length === 0) return;
+      for (const row of rows) {
+        after = String(row.seq);
+        yield { ...namesOf({ ...readRowJob(row), node_group: row.node_group }), error: row.error, seq: after };
+      }
+    }
+  }
+
+  /** Lets a refused row wait again under an id. Returns false if it is no longer refused. */
+  async resend(seq: string, id: string): Promise<boolean> {
+    return (await this.#database.change(this.#sql.resend, [id, seq])) > 0;
   }
 
   async lease(holder: string): Promise<boolean> {

@@ -53,7 +53,6 @@ it.each<[Reason, boolean]>([
 it.each<[string, object, Reason, boolean]>([
   ['a commit of unknown outcome', { may_be_stored: true, may_repeat: true }, 'DISK_LOW', true],
   ['a commit of unknown outcome', { may_be_stored: true, may_repeat: true }, 'TOKEN_INVALID', true],
-  ['a failure at an older server', {}, 'DISK_LOW', true],
   ['a commit that was rolled back', { may_repeat: true }, 'DISK_LOW', false],
 ])('after %s (%j) and then %s, the mark is %s', async (_, marks, reason, isMarked) => {
   const { tracker, client } = await start();

@@ -1,7 +1,6 @@
 import type { ServiceError } from '@grpc/grpc-js';
 import { mayBeStoredKey, reasonKey } from '../../../shared/errors/grpc-status.js';
 import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { isTransient } from '../discover/owner-search.js';
 
 /** Reasons with which a server may end a call after it has begun to store the jobs. */
 const unknownOutcomeReasons = new Set([
@@ -25,9 +24,6 @@ export function mayCallHaveStored(error: unknown): boolean {
 }
 
 /** Whether a job with this answer may be stored although it is REJECTED. */
-export function mayResultBeStored({ outcome, reason, may_be_stored, may_repeat }: SubmitResult__Output): boolean {
-  if (outcome !== 'SUBMIT_OUTCOME_REJECTED') return false;
-  if (may_be_stored || reason === 'INTERNAL') return true;
-  // Servers before 0.15 do not set may_be_stored. For these reasons, a missing may_repeat means the same.
-  return !may_repeat && (isTransient(reason) || reason === 'DISK_LOW' || reason === 'FAIL_STORE_FULL');
+export function mayResultBeStored({ outcome, reason, may_be_stored }: SubmitResult__Output): boolean {
+  return outcome === 'SUBMIT_OUTCOME_REJECTED' && (may_be_stored || reason === 'INTERNAL');
 }

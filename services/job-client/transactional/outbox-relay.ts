@@ -52,6 +52,7 @@ export class OutboxRelay {
   #counts = { waiting: 0, refused: 0, oldestAgeMs: 0 };
   #wantsCounts = false;
   #warnedAt = -Infinity;
+  #oldRowsReadAt = -Infinity;
   #closed: Promise<void> | undefined;
 
   constructor(deps: RelayDeps, table: RelayTable, options: RelayCallbacks, onClosed: () => void) {
@@ -100,6 +101,7 @@ export class OutboxRelay {
     if (this.#closing.signal.aborted) return;
     let delayMs: number;
     try {
+      await this.#reportOldRows();
       if (this.#wantsCounts) this.#counts = await this.#table.counts();
       this.#wantsCounts = false;
       const now = this.#deps.clock.monotonic();
@@ -138,7 +140,7 @@ export class OutboxRelay {
         if (result.refused > 0) break;
         throw new LtsError(
           'CONFIG_INVALID',
-          `a deleted row of ${this.#table.name} is still there; end the transaction that locks it, or let query commit its writes`,
+          'a deleted row of lts_submit is still there; end the transaction that locks it, or let query commit its writes',
         );
       }
       [first] = rows;
@@ -201,6 +203,14 @@ export class OutboxRelay {
     } catch (error) {
       this.#deps.log.error('outbox.failed', { error });
     }
+  }
+
+  async #reportOldRows(): Promise<void> {
+    const now = this.#deps.clock.monotonic();
+    if (now - this.#oldRowsReadAt < warnEveryMs) return;
+    this.#oldRowsReadAt = now;
+    const count = await this.#table.countOldRows();
+    if (count > 0) this.#deps.log.error('outbox.unmoved', { count });
   }
 
   #warnIfOld(ageMs: number): void {

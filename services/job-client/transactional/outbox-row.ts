@@ -1,16 +1,40 @@
 import { unknownOptions } from '../../../shared/config/unknown-options.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
 import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { newId } from '../../../shared/ids.js';
 import { checkJob } from '../../../shared/job/check-job.js';
 import { refuse } from '../../../shared/job/field-checks.js';
 import type { JobInput } from '../../../shared/job/new-job.js';
 import { jobInNamespace } from '../../../shared/namespace/groups.js';
 import { namespaceProblems } from '../../../shared/namespace/names.js';
-import { systemClock } from '../../../shared/time/clock.js';
+import { type Clock, systemClock } from '../../../shared/time/clock.js';
+import { Tracer, tracingProblems } from '../../../shared/trace/open-telemetry.js';
+import { joinTrace, type TraceContext } from '../../../shared/trace/trace-context.js';
+import { submitSchema } from '../relay/submit-sql.js';
+import { startSendSpan } from '../submit/send-span.js';
 import { atTestTime } from '../submit/test-time.js';
-import { maxJobBytes } from './sql-outbox.js';
 import type { SubmitRow, SubmitRowOptions } from './types.js';
+
+/** A larger job would fit into no call, and hold up its group forever. */
+export const maxJobBytes: number = 4 * 1024 * 1024;
+
+/** The clock of the ids and delays of new rows. */
+let rowClock: Clock = systemClock;
+
+/** Lets new rows follow the clock of a relay in a test scheduler, until the returned function is called. */
+export function followClock(clock: Clock): () => void {
+  if (clock.test) rowClock = clock;
+  return () => {
+    if (rowClock === clock) rowClock = systemClock;
+  };
+}
+
+/** Returns the SQL of `lts outbox schema`, which creates the tables of the outbox unless they exist. */
+export function outboxSchema(dialect: 'postgres' | 'mysql' | 'sqlite'): string {
+  if (!['postgres', 'mysql', 'sqlite'].includes(dialect)) refuse('dialect', dialect, 'give postgres, mysql or sqlite');
+  return submitSchema(dialect);
+}
 
 /**
  * Checks a job, and returns its row for the table `lts_submit`. Insert it in your transaction, with any driver or ORM.
@@ -19,14 +43,33 @@ import type { SubmitRow, SubmitRowOptions } from './types.js';
  *     await tx.insert(ltsSubmit).values(outboxRow(mail.job({ order: 7 })));
  */
 export function outboxRow(job: JobInput, options: SubmitRowOptions = {}): SubmitRow {
-  const { namespace = '' } = options;
-  const problems = [...unknownOptions(options, ['namespace']), ...namespaceProblems(namespace)];
+  const { namespace = '', tracing } = options;
+  const unknown = unknownOptions(options, ['namespace', 'tracing']);
+  const problems = [...unknown, ...tracingProblems(tracing), ...namespaceProblems(namespace)];
   if (problems.length > 0) throw new LtsError('INVALID_ARGUMENT', problems.join('\n'));
-  const checked = jobInNamespace(namespace, checkJob(atTestTime(job, systemClock)));
+  const span = tracing && startSendSpan(new Tracer(tracing), [job]);
+  try {
+    const checked = checkedJob(job, namespace, span?.trace);
+    span?.end({ 'messaging.message.id': checked.instance_id });
+    return { node_group: checked.node_group ?? '', job: jobText(checked) };
+  } catch (error) {
+    const { reason, message } = toLtsError(error);
+    span?.end({}, { type: reason, message });
+    throw error;
+  }
+}
+
+function checkedJob(job: JobInput, namespace: string, trace: TraceContext | undefined): Job {
+  const checked = joinTrace(jobInNamespace(namespace, checkJob(atTestTime(job, rowClock))), trace);
   checked.instance_id ||= newId();
   const { length } = encodeJob(checked);
   if (length > maxJobBytes) refuse('the job', `${length} bytes long`, 'at most 4 MiB');
-  return { node_group: checked.node_group ?? '', job: JSON.stringify(checked, bytesAsBase64) };
+  return checked;
+}
+
+/** Returns a job as the column `job` has it. */
+export function jobText(job: object): string {
+  return JSON.stringify(job, bytesAsBase64);
 }
 
 /** Reads the member itself, because `value` is already the result of a Buffer's `toJSON`. */

@@ -17,7 +17,6 @@ export type OutboxCounts = Omit<OutboxStatus, 'refusedRows'>;
 
 /** A table whose rows a relay submits. Each row must yield the same id and the same bytes whenever it is read. */
 export interface RelayTable {
-  readonly name: string;
   /** Returns the last waiting `seq` outside some groups (0 if there is none), and the age of the first waiting row. */
   peek(skippedGroups: readonly string[]): Promise<{ lastSeq: number; ageMs: number }>;
   /** Returns the first waiting rows outside some groups. There is no cursor, because a lower `seq` may commit later. */
@@ -27,6 +26,8 @@ export interface RelayTable {
   /** Marks a row of `page` as refused. Returns false if another relay has marked or deleted it. */
   refuse(row: WaitingRow, error: string): Promise<boolean>;
   counts(): Promise<OutboxCounts>;
+  /** Counts the rows that are left in lts_outbox. */
+  countOldRows(): Promise<number>;
   /** Takes or renews the lease. Returns false if another relay has it. */
   lease(holder: string): Promise<boolean>;
   release(holder: string): Promise<void>;

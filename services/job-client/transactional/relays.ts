@@ -2,15 +2,16 @@ import { unknownOptions } from '../../../shared/config/unknown-options.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { newId } from '../../../shared/ids.js';
 import { refuse } from '../../../shared/job/field-checks.js';
+import { SubmitTable } from '../relay/submit-table.js';
+import { applicationDatabase } from './application-database.js';
 import { OutboxRelay, type RelayCallbacks, type RelayDeps, type RelayState } from './outbox-relay.js';
-import { OutboxTable } from './outbox-table.js';
+import { followClock } from './outbox-row.js';
 import type { RelayTable } from './relay-table.js';
 import { needsNewId } from './send-rows.js';
-import { idClocks } from './sql-outbox.js';
-import { dialectNames } from './statements.js';
-import type { Relay, RelayOptions, SqlOutbox } from './types.js';
+import type { OutboxStatus, Relay, RelayOptions } from './types.js';
 
-const known = ['query', 'onRefused', 'onDuplicate'] satisfies (keyof RelayOptions)[];
+const functions = ['query', 'onRefused', 'onDuplicate'] satisfies (keyof RelayOptions)[];
+const maxListedRows = 1_000;
 
 /** The open relays of a client. */
 export class Relays {
@@ -22,41 +23,44 @@ export class Relays {
   }
 
   /** Checks the arguments and starts a relay on the `query` of an application. Throws INVALID_ARGUMENT. */
-  start(outbox: SqlOutbox, options: RelayOptions): Relay {
-    const { namespace = '', clock } = this.#deps;
-    if (!dialectNames.includes(outbox?.dialect)) refuse('outbox', outbox, 'give the result of sqlOutbox()');
-    if (outbox.namespace !== namespace)
-      refuse('the namespace of the outbox', outbox.namespace, `give that of the client, "${namespace}", to sqlOutbox`);
-    for (const name of known) {
-      const given: unknown = options?.[name];
+  start(options: RelayOptions): Relay {
+    if (!['postgres', 'sqlite'].includes(options?.dialect))
+      refuse('dialect', options?.dialect, 'give postgres or sqlite');
+    for (const name of functions) {
+      const given: unknown = options[name];
       if (typeof given !== 'function' && (given !== undefined || name === 'query'))
         refuse(name, given, 'give a function');
     }
-    const problems = unknownOptions(options, known);
+    const problems = unknownOptions(options, ['dialect', ...functions]);
     if (problems.length > 0) throw new LtsError('INVALID_ARGUMENT', problems.join('\n'));
-    idClocks.set(outbox, clock);
-    const table = new OutboxTable(outbox.dialect, options.query);
+    const table = new SubmitTable(applicationDatabase(options), this.#deps.clock);
     const relay = this.startOn(table, options);
     return {
       flush: () => relay.flush(),
-      status: () => table.status(),
+      status: () => statusOf(table),
       resend: (ids) => this.#resend(table, ids),
       close: () => relay.close(),
     };
   }
 
   startOn(table: RelayTable, callbacks: RelayCallbacks = {}): OutboxRelay {
-    const relay: OutboxRelay = new OutboxRelay(this.#deps, table, callbacks, () => this.#open.delete(relay));
+    const stopFollowing = followClock(this.#deps.clock);
+    const relay: OutboxRelay = new OutboxRelay(this.#deps, table, callbacks, () => {
+      this.#open.delete(relay);
+      stopFollowing();
+    });
     this.#open.add(relay);
     return relay;
   }
 
-  async #resend(table: OutboxTable, ids: readonly string[]): Promise<Map<string, string>> {
+  async #resend(table: SubmitTable, ids: readonly string[]): Promise<Map<string, string>> {
     if (!Array.isArray(ids) || ids.some((id) => typeof id !== 'string')) refuse('ids', ids, 'give an array of ids');
     const resent = new Map<string, string>();
-    for (const row of await table.findRefused(ids)) {
+    const chosen = new Set(ids);
+    for await (const row of table.refusedRows()) {
+      if (!chosen.has(row.instance_id)) continue;
       const id = needsNewId(row.error) ? newId(this.#deps.clock.now()) : row.instance_id;
-      if (await table.resend(row, id)) resent.set(row.instance_id, id);
+      if (await table.resend(row.seq, id)) resent.set(row.instance_id, id);
     }
     return resent;
   }
@@ -68,4 +72,12 @@ export class Relays {
   async close(): Promise<void> {
     await Promise.all([...this.#open].map((relay) => relay.close()));
   }
+}
+
+async function statusOf(table: SubmitTable): Promise<OutboxStatus> {
+  const status: OutboxStatus = { ...(await table.counts()), refusedRows: [] };
+  if (status.refused === 0) return status;
+  for await (const { seq: _seq, ...row } of table.refusedRows())
+    if (status.refusedRows.push(row) === maxListedRows) break;
+  return status;
 }

@@ -125,7 +125,7 @@ function toAnswer(row: WaitingRow, result: SubmitResult__Output): Answer {
   if (outcome === 'SUBMIT_OUTCOME_ACCEPTED' || outcome === 'SUBMIT_OUTCOME_REPLACED') return { row, kind: 'accepted' };
   if (outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED')
     return { row, kind: 'duplicate', existingId: result.existing_instance_id };
-  // STORED_LOCALLY, from an older gateway: the row is safer than the disk of that gateway.
+  // Only a tracker's answer lets a row go.
   if (outcome !== 'SUBMIT_OUTCOME_REJECTED') return { row, kind: 'postponed', error: `${outcome}: ${message}` };
   // An expired token says nothing about the row.
   const kind = result.may_repeat || reason === 'TOKEN_INVALID' ? 'postponed' : 'refused';

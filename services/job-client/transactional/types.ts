@@ -1,11 +1,12 @@
 /* The public types of the transactional outbox. */
-import type { JobInput } from '../../../shared/job/new-job.js';
 import type { OpenTelemetryApi } from '../../../shared/trace/open-telemetry.js';
 
 /** Options of `outboxRow`. */
 export interface SubmitRowOptions {
   /** Namespace of the job. Default: none. */
   namespace?: string | undefined;
+  /** Your `@opentelemetry/api` module. Each row then has a span, whose trace its job continues. Default: no spans. */
+  tracing?: OpenTelemetryApi | undefined;
 }
 
 /** The columns that an application fills in a row of the table `lts_submit`. */
@@ -15,43 +16,10 @@ export interface SubmitRow {
   job: string;
 }
 
-/** Options of `sqlOutbox`. */
-export interface SqlOutboxOptions {
-  /** Database of the application. */
-  dialect: 'postgres' | 'sqlite';
-  /** Namespace of the jobs. It must be that of the client which relays them. Default: none. */
-  namespace?: string | undefined;
-  /** Your `@opentelemetry/api` module. Each insert then has a span, whose trace its jobs continue. Default: no spans. */
-  tracing?: OpenTelemetryApi | undefined;
-}
-
-/** A table of jobs in the database of the application. It only makes SQL, and has no connection. */
-export interface SqlOutbox {
-  readonly dialect: 'postgres' | 'sqlite';
-  readonly namespace: string;
-  /** SQL for your migration, which creates the tables `lts_outbox` and `lts_outbox_relay` unless they exist. */
-  readonly schema: string;
-  /** The statements of `schema`, for drivers that run one at a time. */
-  readonly schemaStatements: readonly string[];
-  /**
-   * Checks jobs and returns the statement that adds them. Run it in your transaction. Throws INVALID_ARGUMENT for an
-   * invalid job, or for more than 64 MiB of jobs.
-   */
-  insert(jobs: readonly JobInput[]): OutboxInsert;
-}
-
-/** A statement that adds jobs to the outbox. */
-export interface OutboxInsert {
-  /** The statement. It has one parameter for any number of jobs: `$1` on PostgreSQL, `?` on SQLite. */
-  sql: string;
-  /** The value of that parameter. */
-  values: [string];
-  /** The `instance_id` of each job, in order. */
-  ids: string[];
-}
-
 /** Options of `client.relay`. */
 export interface RelayOptions {
+  /** Database of the application. */
+  dialect: 'postgres' | 'sqlite';
   /**
    * Runs one statement and returns its rows as objects. All statements return rows, and all values are strings. It must
    * not use a connection on which a transaction is open, or it would submit rows that are then rolled back. It is called

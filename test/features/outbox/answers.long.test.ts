@@ -5,14 +5,14 @@ import * as tracing from '@opentelemetry/api';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { startJobClient } from '../../../services/job-client/app.js';
 import { jobClientSettings } from '../../../services/job-client/config.js';
-import { JobClient, newId, sqlOutbox } from '../../../services/job-client/index.js';
+import { JobClient, newId } from '../../../services/job-client/index.js';
 import { startStandalone } from '../../../services/standalone/app.js';
 import { standaloneSettings } from '../../../services/standalone/config.js';
 import { loadSettings } from '../../../shared/config/load-settings.js';
 import { silentLogger } from '../../../shared/log/logger.js';
 import { group, Suite } from '../../harness/one-process/suite.js';
 import { eventually } from '../../kit/eventually.js';
-import { FakeTrackerForClients } from '../../kit/fake-tracker-for-clients.js';
+import { insertOf } from '../../kit/outbox-database.js';
 import { lts } from '../../kit/lts.js';
 import { OtlpReceiver, startSdk } from '../../kit/otlp.js';
 import { TcpProxy } from '../../kit/tcp-proxy.js';
@@ -56,22 +56,6 @@ it("keeps a row out of the gateway's FailStore while the trackers are away, and 
   expect((await suite.client.get({ instance_id: id })).job?.task_id).toBe('away');
 });
 
-it('keeps a row that an older gateway has stored, and holds back the next of its key', async () => {
-  const gateway = await new FakeTrackerForClients().start();
-  onTestFinished(() => gateway.stop());
-  gateway.onJob = ({ node_group }) =>
-    node_group === 'unserved' ? { outcome: 'SUBMIT_OUTCOME_STORED_LOCALLY' } : undefined;
-  const app = await openApplication(newFile(), { gateway: gateway.address });
-  const keyed = ['first', 'second'].map((task) => unserved(task, { limit_key: 'k' }));
-  const [first, second, other] = await app.commit(...keyed, { task_id: 'other', node_group: 'other' });
-  expect(await app.relay.flush()).toMatchObject({ postponed: ['unserved'] });
-  expect(await app.relay.status()).toMatchObject({ waiting: 2, refused: 0 });
-  expect(new Set(gateway.jobs.map((job) => job.instance_id))).toEqual(new Set([first, other]));
-  gateway.onJob = () => undefined;
-  await app.emptied();
-  expect(gateway.jobs.slice(-2).map((job) => job.instance_id)).toEqual([first, second]);
-});
-
 it.each(['', 'test'])(
   'deletes an old row whose run is known, and reports another (namespace "%s")',
   async (namespace) => {
@@ -99,7 +83,7 @@ it.each(['', 'test'])(
 it('makes no run of a duplicate that comes again after the waiting job has gone', async () => {
   const app = await openApplication(newFile(), { gateway: suite.address });
   const { instance_id: waiting } = await app.client.submit(unserved('twice'));
-  const insert = app.outbox.insert([unserved('twice')]);
+  const insert = insertOf(app.db.dialect, [unserved('twice')]);
   await app.db.commit(insert);
   await app.relay.flush();
   await app.client.cancel(unserved('twice'));
@@ -152,10 +136,13 @@ it('continues the trace of the insert, and not that of the relay', async () => {
   const app = await tracer.startActiveSpan('start', () =>
     openApplication(newFile(), { gateway: suite.address, tracing }),
   );
-  const outbox = sqlOutbox({ dialect: 'sqlite', tracing });
   const [request, insert] = tracer.startActiveSpan(
     'request',
-    (span) => [span.spanContext(), outbox.insert([{ task_id: 'traced', node_group: group, type: 'nothing' }])] as const,
+    (span) =>
+      [
+        span.spanContext(),
+        insertOf('sqlite', [{ task_id: 'traced', node_group: group, type: 'nothing' }], { tracing }),
+      ] as const,
   );
   await app.db.commit(insert);
   const run = await suite.ended(insert.ids[0] ?? '');

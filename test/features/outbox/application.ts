@@ -4,13 +4,12 @@ import {
   type JobClientOptions,
   type NewJob,
   type Relay,
-  type SqlOutbox,
-  sqlOutbox,
+  outboxSchema,
 } from '../../../services/job-client/index.js';
 import type { LogEvent } from '../../../shared/log/events.js';
 import type { LogFields, Logger } from '../../../shared/log/logger.js';
 import { eventually } from '../../kit/eventually.js';
-import { openDatabase, type OutboxDatabase } from '../../kit/outbox-database.js';
+import { insertOf, openDatabase, type OutboxDatabase } from '../../kit/outbox-database.js';
 
 type Line = LogFields & { event: LogEvent; at: number };
 
@@ -18,7 +17,6 @@ type Line = LogFields & { event: LogEvent; at: number };
 export interface Application {
   /** The relay uses the `query` that this has at the time of each call. */
   db: OutboxDatabase;
-  outbox: SqlOutbox;
   client: JobClient;
   relay: Relay;
   /** Commits jobs, and returns their ids. */
@@ -38,22 +36,20 @@ export const unserved = (task: string, more: Partial<NewJob> = {}): NewJob => ({
 /** Opens an application on a database, until the end of the test. */
 export async function openApplication(database: string, options: JobClientOptions): Promise<Application> {
   const db = openDatabase(database);
-  const outbox = sqlOutbox({ dialect: db.dialect, namespace: options.namespace });
-  await db.exec(outbox.schema);
+  await db.exec(outboxSchema(db.dialect));
   const lines: Line[] = [];
   const write = (event: LogEvent, fields?: LogFields): void =>
     void lines.push({ ...fields, event, at: performance.now() });
   const log: Logger = { debug: write, info: write, warn: write, error: write, child: () => log };
   const client = new JobClient({ submitTimeout: 120_000, ...options, log });
-  const relay = client.relay(outbox, { query: (sql, values) => db.query(sql, values) });
+  const relay = client.relay({ dialect: db.dialect, query: (sql, values) => db.query(sql, values) });
   onTestFinished(() => client.close().then(() => db.close()));
   return {
     db,
-    outbox,
     client,
     relay,
     async commit(...jobs) {
-      const insert = outbox.insert(jobs);
+      const insert = insertOf(db.dialect, jobs, { namespace: options.namespace });
       await db.commit(insert);
       return insert.ids;
     },

@@ -2,9 +2,10 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { newId } from '../../../services/job-client/index.js';
-import { statementsOf } from '../../../services/job-client/transactional/statements.js';
+import { submitStatements } from '../../../services/job-client/relay/submit-sql.js';
 import { Suite } from '../../harness/one-process/suite.js';
 import { eventually } from '../../kit/eventually.js';
+import { insertOf } from '../../kit/outbox-database.js';
 import { type Postgres, startPostgres } from '../../kit/postgres.js';
 import { type Application, openApplication, unserved } from './application.js';
 
@@ -23,7 +24,7 @@ const addressOf = (dialect: string): string => (dialect === 'sqlite' ? join(suit
 
 async function open(dialect: string): Promise<Application> {
   const app = await openApplication(addressOf(dialect), { gateway: suite.address });
-  onTestFinished(() => app.relay.close().then(() => app.db.exec('DELETE FROM lts_outbox')));
+  onTestFinished(() => app.relay.close().then(() => app.db.exec('DELETE FROM lts_submit')));
   return app;
 }
 
@@ -34,8 +35,8 @@ describe.each(['sqlite', 'postgres'] as const)('on %s', (dialect) => {
   it('warns once about a row that has waited for 5 minutes, and not before', async () => {
     const app = await open(dialect);
     const commitAged = async (ageMs: number): Promise<void> => {
-      const insert = app.outbox.insert([unserved(newId())]);
-      await app.db.commit(insert, raw(`UPDATE lts_outbox SET created_at = created_at - ${ageMs}`));
+      const insert = insertOf(app.db.dialect, [unserved(newId())]);
+      await app.db.commit(insert, raw(`UPDATE lts_submit SET created_at = created_at - ${ageMs}`));
       await app.relay.flush();
     };
     await commitAged(120_000);
@@ -51,7 +52,7 @@ describe.each(['sqlite', 'postgres'] as const)('on %s', (dialect) => {
     await app.db.exec(
       dialect === 'sqlite'
         ? 'UPDATE sqlite_sequence SET seq = 5000000000'
-        : 'ALTER TABLE lts_outbox ALTER seq RESTART WITH 5000000000',
+        : 'ALTER TABLE lts_submit ALTER seq RESTART WITH 5000000000',
     );
     const [old = ''] = await app.commit(unserved(`old-${dialect}`, { instance_id: newId(1e12) }));
     await app.relay.flush();
@@ -62,9 +63,12 @@ describe.each(['sqlite', 'postgres'] as const)('on %s', (dialect) => {
 
   it('gets past more damaged rows than a page has', async () => {
     const app = await open(dialect);
-    const damaged = app.outbox.insert(Array.from({ length: 520 }, () => unserved('damaged')));
-    const sound = app.outbox.insert([unserved(`sound-${dialect}`)]);
-    await app.db.commit(damaged, raw("UPDATE lts_outbox SET job = 'not a job'"), sound);
+    const damaged = insertOf(
+      app.db.dialect,
+      Array.from({ length: 520 }, () => unserved('damaged')),
+    );
+    const sound = insertOf(app.db.dialect, [unserved(`sound-${dialect}`)]);
+    await app.db.commit(damaged, raw("UPDATE lts_submit SET job = '[]'"), sound);
     await app.relay.flush();
     expect(await app.relay.status()).toMatchObject({ waiting: 0, refused: 520 });
     expect(await taskOf(sound.ids[0])).toBe(`sound-${dialect}`);
@@ -73,8 +77,9 @@ describe.each(['sqlite', 'postgres'] as const)('on %s', (dialect) => {
   it('leaves the lease to another replica while its own deletes fail', async () => {
     const broken = await open(dialect);
     const { query } = broken.db;
-    const { remove } = statementsOf(dialect);
-    broken.db.query = (sql, values) => (sql === remove ? Promise.reject(new Error('timeout')) : query(sql, values));
+    const { remove } = submitStatements(dialect);
+    broken.db.query = (sql, values) =>
+      sql.startsWith(remove) ? Promise.reject(new Error('timeout')) : query(sql, values);
     const [id] = await broken.commit(unserved(`undeleted-${dialect}`));
     await eventually(() => broken.logged('outbox.failed').length > 1);
     const sound = await open(dialect);
@@ -97,7 +102,7 @@ it('backs off while PostgreSQL is down, and goes on after its restart', async ()
 
 it('lets open transactions on PostgreSQL insert one task without waiting for each other', async () => {
   const app = await open('postgres');
-  const insert = (): ReturnType<typeof app.outbox.insert> => app.outbox.insert([unserved('shared')]);
+  const insert = (): ReturnType<typeof insertOf> => insertOf(app.db.dialect, [unserved('shared')]);
   const end = await app.db.begin(insert());
   const [waiting] = await app.commit(unserved('shared'));
   await app.emptied();

@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { Scheduler } from '../../../services/embedded/index.js';
-import { sqlOutbox } from '../../../services/job-client/index.js';
 import { packageRoot } from '../../../shared/package-root.js';
 import { eventually } from '../../kit/eventually.js';
 import { lts } from '../../kit/lts.js';
@@ -27,7 +26,7 @@ afterAll(async () => {
   app.remove();
 });
 
-const dropTables = (): Promise<void> => db.exec('DROP TABLE IF EXISTS lts_outbox, lts_outbox_relay, lts_submit');
+const dropTables = (): Promise<void> => db.exec('DROP TABLE IF EXISTS lts_outbox_relay, lts_submit');
 beforeEach(dropTables);
 
 it.each(['prisma', 'drizzle', 'kysely', 'knex', 'postgres', 'typeorm', 'typeorm-sqlite', 'sequelize'])(
@@ -78,18 +77,4 @@ it('Drizzle creates the table lts_submit as the command does, and both ORMs inse
   onTestFinished(() => scheduler.drain());
   await eventually(async () => mailed.length >= 2 && (await db.query('SELECT FROM lts_submit', [])).length === 0);
   expect(mailed.toSorted()).toEqual(['drizzle committed', 'prisma committed']);
-});
-
-it('drizzle-kit push keeps the tables of the outbox with their rows, and creates the same', async () => {
-  const push = (): Promise<string> => pushSchema('drizzle-schema.mjs');
-  const outbox = sqlOutbox({ dialect: 'postgres' });
-  await db.exec(outbox.schema);
-  await db.commit(outbox.insert([{ task_id: 'mail', node_group: 'shop' }]));
-  const expected = await db.query(definitions, []);
-  await push();
-  expect(await db.query(definitions, [])).toEqual(expected);
-  expect(await db.query('SELECT task_id FROM lts_outbox', [])).toEqual([{ task_id: 'mail' }]);
-  await dropTables();
-  await push();
-  expect(await db.query(definitions, [])).toEqual(expected);
 });

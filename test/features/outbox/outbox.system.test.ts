@@ -9,11 +9,11 @@ import {
   newId,
   type RefusedRow,
   type Relay,
-  sqlOutbox,
+  outboxSchema,
 } from '../../../services/job-client/index.js';
 import { jobType } from '../../../services/task-tracker/job-type.js';
 import { eventually } from '../../kit/eventually.js';
-import { openDatabase, type OutboxDatabase } from '../../kit/outbox-database.js';
+import { insertOf, openDatabase, type OutboxDatabase } from '../../kit/outbox-database.js';
 import { type Postgres, startPostgres } from '../../kit/postgres.js';
 import { sized, storesFor } from '../../kit/sized.js';
 import { group, stateOf, Suite } from '../../harness/one-process/suite.js';
@@ -23,7 +23,6 @@ const dayMs = 86_400_000;
 
 describe.each(storesFor('sqlite'))('the outbox of an application on %s', (dialect) => {
   const suite = new Suite();
-  const outbox = sqlOutbox({ dialect });
   let postgres: Postgres | undefined;
   let db: OutboxDatabase;
   let relay: Relay;
@@ -33,7 +32,7 @@ describe.each(storesFor('sqlite'))('the outbox of an application on %s', (dialec
     await suite.start('sqlite');
     postgres = dialect === 'postgres' ? await startPostgres() : undefined;
     db = openDatabase(postgres?.url ?? join(suite.folder, 'shop.db'));
-    await db.exec(outbox.schema);
+    await db.exec(outboxSchema(dialect));
   });
   afterAll(async () => {
     await db.close();
@@ -41,16 +40,16 @@ describe.each(storesFor('sqlite'))('the outbox of an application on %s', (dialec
     await suite.stop();
   });
   beforeEach(async () => {
-    await db.exec(`${outbox.schema} DELETE FROM lts_outbox`);
+    await db.exec(`${outboxSchema(dialect)} DELETE FROM lts_submit`);
     reports = [];
     const report = (row: RefusedRow | DuplicateRow): number => reports.push(row);
-    relay = suite.client.relay(outbox, { query: db.query, onRefused: report, onDuplicate: report });
+    relay = suite.client.relay({ dialect, query: db.query, onRefused: report, onDuplicate: report });
     return () => relay.close();
   });
 
   /** Commits jobs, waits for their submit, and returns their ids. */
   async function enqueue(...jobs: JobInput[]): Promise<string[]> {
-    const insert = outbox.insert(jobs);
+    const insert = insertOf(dialect, jobs);
     await db.commit(insert);
     expect(await relay.flush()).toMatchObject({ postponed: [] });
     return insert.ids;
@@ -58,12 +57,12 @@ describe.each(storesFor('sqlite'))('the outbox of an application on %s', (dialec
   const unserved = (task: string, more = {}): JobInput => ({ task_id: task, node_group: 'unserved', ...more });
 
   it('runs the job of a commit, and not that of a rollback', async () => {
-    const payload = { order: 2, note: "'); DROP TABLE lts_outbox; -- $1 ? \u0000 订单" };
-    const undone = outbox.insert([echo.job({ order: 1, note: '' })]);
+    const payload = { order: 2, note: "'); DROP TABLE lts_submit; -- $1 ? \u0000 订单" };
+    const undone = insertOf(dialect, [echo.job({ order: 1, note: '' })]);
     const end = await db.begin(undone);
     await relay.flush();
     await end('ROLLBACK');
-    const done = outbox.insert([echo.job(payload)]);
+    const done = insertOf(dialect, [echo.job(payload)]);
     await db.commit(done);
     await eventually(async () => (await relay.status()).waiting === 0);
     expect(JSON.parse((await suite.ended(done.ids[0] ?? '')).message)).toEqual(payload);
@@ -74,13 +73,13 @@ describe.each(storesFor('sqlite'))('the outbox of an application on %s', (dialec
   it('has refused rows and a failing relay in the metrics of its client', async () => {
     const shows = (line: string): Promise<boolean> =>
       eventually(() => suite.client.metrics().split('\n').includes(line), { what: line });
-    await db.commit(outbox.insert([unserved('damaged')]), {
-      sql: "UPDATE lts_outbox SET job = 'not a job'",
+    await db.commit(insertOf(dialect, [unserved('damaged')]), {
+      sql: "UPDATE lts_submit SET job = '[]'",
       values: [],
     });
     await shows('lts_outbox_rows{state="refused"} 1');
     expect(suite.client.metrics()).toContain('lts_outbox_failing 0');
-    await db.exec('DROP TABLE lts_outbox');
+    await db.exec('DROP TABLE lts_submit');
     await shows('lts_outbox_failing 1');
   });
 
@@ -143,9 +142,9 @@ describe.each(storesFor('sqlite'))('the outbox of an application on %s', (dialec
       unserved(`large-${index}`, { payload: Buffer.alloc(2 ** 20) }),
     );
     await relay.close();
-    await db.commit(outbox.insert(jobs), outbox.insert([]), outbox.insert(large));
+    await db.commit(insertOf(dialect, jobs), insertOf(dialect, []), insertOf(dialect, large));
     const queries: string[] = [];
-    relay = suite.client.relay(outbox, { query: (sql, values) => (queries.push(sql), db.query(sql, values)) });
+    relay = suite.client.relay({ dialect, query: (sql, values) => (queries.push(sql), db.query(sql, values)) });
     expect(await relay.flush()).toEqual({ submitted: count + 5, duplicates: 0, refused: 0, postponed: [] });
     expect(queries.length).toBeLessThan(count / 50);
     expect(await suite.client.get(jobs.at(-1) ?? {})).toMatchObject({ job: jobs.at(-1) });
@@ -155,10 +154,11 @@ describe.each(storesFor('sqlite'))('the outbox of an application on %s', (dialec
     await relay.close();
     const client = new JobClient({ trackers: [suite.trackerAddress], namespace: 'test', submitTimeout: 120_000 });
     onTestFinished(() => client.close());
-    expect(() => client.relay(outbox, { query: db.query })).toThrow('give that of the client, "test", to sqlOutbox');
-    const own = sqlOutbox({ dialect, namespace: 'test' });
-    await db.commit(own.insert([unserved('own')]), outbox.insert([unserved('foreign')]));
-    relay = client.relay(own, { query: db.query });
+    await db.commit(
+      insertOf(dialect, [unserved('own')], { namespace: 'test' }),
+      insertOf(dialect, [unserved('foreign')]),
+    );
+    relay = client.relay({ dialect, query: db.query });
     expect(await relay.flush()).toMatchObject({ submitted: 1, refused: 1 });
     expect((await client.get(unserved('own'))).job?.node_group).toBe('test:unserved');
     expect((await relay.status()).refusedRows).toMatchObject([{ task_id: 'foreign' }]);

@@ -6,12 +6,12 @@ import { join } from 'node:path';
 import Database from 'better-sqlite3';
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { Scheduler } from '../../../services/embedded/index.js';
-import { JobClient, type RefusedRow, sqlOutbox } from '../../../services/job-client/index.js';
+import { JobClient, type JobInput, type RefusedRow, outboxSchema } from '../../../services/job-client/index.js';
 import { jobType } from '../../../services/task-tracker/job-type.js';
 import { eventually } from '../../kit/eventually.js';
+import { insertOf } from '../../kit/outbox-database.js';
 import { lastingPort } from '../../kit/ports.js';
 
-const outbox = sqlOutbox({ dialect: 'sqlite' });
 const fields = { node_group: 'shop', task_id: (order: number) => `order-${order}` };
 const mail = jobType<number>({ type: 'mail', ...fields });
 const pdf = jobType<number>({ type: 'pdf', ...fields });
@@ -24,7 +24,7 @@ let mailed: number[];
 
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'outbox-'));
-  db = new Database(':memory:').exec(outbox.schema);
+  db = new Database(':memory:').exec(outboxSchema('sqlite'));
   mailed = [];
   const workers = { shop: mail.runner((order) => mailed.push(order)) };
   lts = await Scheduler.start({ dataDir: join(folder, 'data'), workers });
@@ -37,8 +37,8 @@ beforeEach(async () => {
 
 const query = (sql: string, values: string[]): object[] => db.prepare<unknown[], object>(sql).all(values);
 
-function enqueue(...jobs: Parameters<typeof outbox.insert>[0]): void {
-  const { sql, values } = outbox.insert(jobs);
+function enqueue(...jobs: JobInput[]): void {
+  const { sql, values } = insertOf('sqlite', jobs);
   db.prepare(sql).run(values);
 }
 
@@ -66,7 +66,7 @@ it('a relay calls the application outside the context of its creator, its caller
   });
   const onDuplicate = vi.fn<() => void>(note);
   await transaction.run('caller', async () => {
-    const relay = lts.client.relay(outbox, { query: lazyQuery, onDuplicate });
+    const relay = lts.client.relay({ dialect: 'sqlite', query: lazyQuery, onDuplicate });
     enqueue(mail.job(1));
     await eventually(() => mailed.length === 1);
     enqueue(mail.job(2, { delay: '1h' }), mail.job(2));
@@ -90,7 +90,8 @@ it.each<[string, (rows: object[]) => unknown[]]>([
   ['with their count', (rows) => [rows, rows.length]],
 ])('a relay reads rows %s, and keeps a job with the task id of another type as refused', async (_, shape) => {
   const refused: RefusedRow[] = [];
-  const relay = lts.client.relay(outbox, {
+  const relay = lts.client.relay({
+    dialect: 'sqlite',
     query: (sql, values) => shape(query(sql, values)),
     onRefused: (row) => refused.push(row),
   });
@@ -106,7 +107,7 @@ it.each<[string, (rows: object[]) => unknown[]]>([
 it('a relay that cannot read its rows emits one process warning, and has no status', async () => {
   const warnings = watchWarnings('outbox.failed');
   const asArrays = vi.fn<typeof query>((sql, values) => query(sql, values).map(Object.values));
-  const relay = lts.client.relay(outbox, { query: asArrays });
+  const relay = lts.client.relay({ dialect: 'sqlite', query: asArrays });
   await eventually(() => asArrays.mock.calls.length >= 3);
   expect(warnings()).toEqual([expect.stringContaining('return objects')]);
   await expect(relay.status()).rejects.toThrow('return objects');

@@ -2,9 +2,9 @@
 import { unlinkSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { JobClient, sqlOutbox } from '../../../services/job-client/index.js';
-import { statementsOf } from '../../../services/job-client/transactional/statements.js';
-import { openDatabase } from '../../kit/outbox-database.js';
+import { JobClient } from '../../../services/job-client/index.js';
+import { submitStatements } from '../../../services/job-client/relay/submit-sql.js';
+import { insertOf, openDatabase } from '../../kit/outbox-database.js';
 
 export interface ReplicaSettings {
   name: string;
@@ -20,8 +20,7 @@ export type Fault = 'pause-before-submit' | 'kill-before-delete' | 'kill-before-
 
 const { name, database, scheduler, group, keys, faults } = JSON.parse(process.argv[2] ?? '') as ReplicaSettings;
 const db = openDatabase(database);
-const outbox = sqlOutbox({ dialect: db.dialect });
-const { page, remove } = statementsOf(db.dialect);
+const { page, remove } = submitStatements(db.dialect);
 const client = new JobClient(scheduler);
 let transaction: Promise<void> = Promise.resolve();
 let isOrdering = true;
@@ -37,9 +36,9 @@ function claim(fault: Fault): boolean {
 }
 
 async function query(sql: string, values: string[]): Promise<readonly unknown[]> {
-  if (sql === remove && claim('kill-before-delete')) process.kill(process.pid, 'SIGKILL');
+  if (sql.startsWith(remove) && claim('kill-before-delete')) process.kill(process.pid, 'SIGKILL');
   const rows = await db.query(sql, values);
-  if (sql === remove && rows.length === 0) writeSync(1, 'deleted by another relay\n');
+  if (sql.startsWith(remove) && rows.length === 0) writeSync(1, 'deleted by another relay\n');
   if (sql !== page || rows.length === 0) return rows;
   if (claim('kill-before-submit')) process.kill(process.pid, 'SIGKILL');
   if (claim('pause-before-submit')) {
@@ -56,7 +55,7 @@ async function placeOrder(number: number): Promise<void> {
   const end = await db.begin(
     { sql: `UPDATE customers SET orders = orders + 1 WHERE name = '${key}'`, values: [] },
     { sql: `INSERT INTO orders SELECT '${task}', name, orders FROM customers WHERE name = '${key}'`, values: [] },
-    outbox.insert([{ task_id: task, node_group: group, limit_key: key }]),
+    insertOf(db.dialect, [{ task_id: task, node_group: group, limit_key: key }]),
   );
   // Other replicas commit higher numbers meanwhile. SQLite has one writer at a time.
   if (db.dialect === 'postgres') await sleep(number % 8 === 0 ? 400 : 20);
@@ -65,7 +64,7 @@ async function placeOrder(number: number): Promise<void> {
 
 process.once('message', () => (isOrdering = false));
 process.once('disconnect', () => process.exit());
-client.relay(outbox, { query });
+client.relay({ dialect: db.dialect, query });
 for (let number = 1; ; number++) {
   await (transaction = placeOrder(number));
   await sleep(60);

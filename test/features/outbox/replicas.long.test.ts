@@ -2,10 +2,10 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { sqlOutbox } from '../../../services/job-client/index.js';
+import { outboxSchema } from '../../../services/job-client/index.js';
 import { Suite } from '../../harness/one-process/suite.js';
 import { eventually } from '../../kit/eventually.js';
-import { openDatabase, type OutboxDatabase } from '../../kit/outbox-database.js';
+import { insertOf, openDatabase, type OutboxDatabase } from '../../kit/outbox-database.js';
 import { startPgBouncer } from '../../kit/pgbouncer.js';
 import { startPostgres } from '../../kit/postgres.js';
 import type { Fault, ReplicaSettings } from './replica.js';
@@ -44,7 +44,7 @@ class Shop {
   async open(): Promise<void> {
     const { group, faults } = this.#settings;
     mkdirSync(faults);
-    await this.db.exec(`${sqlOutbox({ dialect: this.db.dialect }).schema}
+    await this.db.exec(`${outboxSchema(this.db.dialect)}
       CREATE TABLE customers (name text PRIMARY KEY, orders integer);
       CREATE TABLE orders (task text PRIMARY KEY, customer text, place integer);
       INSERT INTO customers VALUES ${keys.map((key) => `('${key}', 0)`).join()}`);
@@ -91,15 +91,15 @@ class Shop {
   async relaysNewRows(): Promise<void> {
     const numberOf = async (sql: string): Promise<number> =>
       Number(((await this.db.query(sql, [])) as { n: unknown }[])[0]?.n);
-    const last = await eventually(() => numberOf('SELECT max(seq) AS n FROM lts_outbox'));
-    await eventually(async () => (await numberOf('SELECT min(seq) AS n FROM lts_outbox')) > last + 10, { everyMs: 90 });
+    const last = await eventually(() => numberOf('SELECT max(seq) AS n FROM lts_submit'));
+    await eventually(async () => (await numberOf('SELECT min(seq) AS n FROM lts_submit')) > last + 10, { everyMs: 90 });
   }
 
   /** Ends the orders, and waits until all that the scheduler has accepted has run. */
   async finish(): Promise<void> {
     for (const { child } of this.replicas) child.send('stop');
     await eventually(() => [...this.replicas].every(({ output }) => output.includes('no more orders')));
-    await eventually(async () => (await this.db.query('SELECT seq FROM lts_outbox', [])).length === 0);
+    await eventually(async () => (await this.db.query('SELECT seq FROM lts_submit', [])).length === 0);
     for (const key of keys) await suite.run(`last-${key}`, { node_group: this.#settings.group, limit_key: key });
   }
 }
@@ -122,7 +122,7 @@ it.concurrent.each([
   const shop = new Shop(group, await startDatabase(group));
   const { db, runs } = shop;
   await shop.open();
-  const late = sqlOutbox({ dialect: db.dialect }).insert([{ task_id: 'late', node_group: group }]);
+  const late = insertOf(db.dialect, [{ task_id: 'late', node_group: group }]);
   // On PostgreSQL, the lowest seq of all commits after many others were relayed.
   const endLate = db.dialect === 'postgres' ? await db.begin(late) : () => db.commit(late);
   for (let index = 0; index < count; index++) shop.start();

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
-import { JobClient, newId, outboxRow, sqlOutbox } from '../../../services/job-client/index.js';
+import { JobClient, newId, outboxRow } from '../../../services/job-client/index.js';
 import { jobType } from '../../../services/task-tracker/job-type.js';
 import { Cluster } from '../../harness/cluster/cluster.js';
 import { eventually } from '../../kit/eventually.js';
@@ -268,15 +268,6 @@ describe.each(kinds)('the table lts_submit on %s', (kind) => {
     const row = outboxRow(mail.job({ order: 8 }));
     await db.run(insertSql, row.node_group, row.job);
     await hasRun('{"order":8}');
-  });
-
-  it.skipIf(kind !== 'sqlite')('serves the table lts_outbox too', async () => {
-    const older = sqlOutbox({ dialect: 'sqlite' });
-    await db.script(older.schema);
-    const { sql, values } = older.insert([{ task_id: 'older', node_group: group, payload: 'older' }]);
-    await db.run(sql, ...values);
-    await eventually(() => recorder.payloads.length > 0);
-    expect(recorder.payloads).toEqual(['older']);
   });
 
   it('stops at SIGTERM, and has logged no password', async () => {

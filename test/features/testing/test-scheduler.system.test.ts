@@ -2,9 +2,10 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { setTimeout as delay } from 'node:timers/promises';
 import Database from 'better-sqlite3';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { JobClient, newId, sqlOutbox } from '../../../services/job-client/index.js';
+import { JobClient, newId, outboxSchema } from '../../../services/job-client/index.js';
 import { type Runner, Postpone, RetryLater, stream, TaskTracker } from '../../../services/task-tracker/index.js';
 import { jobType } from '../../../services/task-tracker/job-type.js';
+import { insertOf } from '../../kit/outbox-database.js';
 import { played } from '../../kit/played.js';
 import { refusalOf } from '../../kit/refusal-of.js';
 
@@ -132,10 +133,10 @@ describe('the time of a test scheduler', () => {
     };
     const lts = await played({ workers: { g: runners }, now });
     await lts.client.apply({ owner: 'shop', revision: 1, jobs: [], failure_handlers: [charge.failureHandler] });
-    const [outbox, db] = [sqlOutbox({ dialect: 'sqlite' }), new Database(':memory:')];
-    db.exec(outbox.schema);
-    lts.client.relay(outbox, { query: (sql, values) => db.prepare(sql).all(values) });
-    const { sql, values } = outbox.insert([charge.job(1), charge.job(2, { delay: '1h' })]);
+    const db = new Database(':memory:');
+    db.exec(outboxSchema('sqlite'));
+    lts.client.relay({ dialect: 'sqlite', query: (sql, values) => db.prepare(sql).all(values) });
+    const { sql, values } = insertOf('sqlite', [charge.job(1), charge.job(2, { delay: '1h' })]);
     db.prepare(sql).run(values);
     await lts.advance('1d');
     expect(handled).toEqual([

@@ -1,9 +1,10 @@
+import { databaseSettings } from '../../../job-client/relay/config.js';
 import { command, type CommandSet } from '../../command.js';
 import { outboxResendOptions, outboxStatusOptions } from './options.js';
 
 /** `lts outbox`: commands on the table of jobs in an application's database. They call no server. */
 export const outboxCommands: CommandSet = {
-  nouns: { outbox: 'The table of jobs in the database of an application: schema, status, resend.' },
+  nouns: { outbox: 'The table of jobs in the database of an application: schema, status, resend, move.' },
   commands: [
     command({
       path: ['outbox', 'schema'],
@@ -51,6 +52,20 @@ export const outboxCommands: CommandSet = {
         unavailable: 'The database could not be reached, or a statement failed.',
       },
       handler: async () => (await import('./outbox.js')).resendRows,
+    }),
+    command({
+      path: ['outbox', 'move'],
+      description: 'Moves the rows of the former table lts_outbox to lts_submit, in their order and with their ids.',
+      arguments: [],
+      options: databaseSettings,
+      examples: ['lts outbox move --from postgres://shop@db/shop'],
+      exits: [],
+      hasCallExits: false,
+      exitMeanings: {
+        refused: 'The database has no table lts_submit, or its URL or password file cannot be used.',
+        unavailable: 'The database could not be reached, or a statement failed.',
+      },
+      handler: async () => (await import('./outbox.js')).moveRows,
     }),
   ],
 };

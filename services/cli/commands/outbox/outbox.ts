@@ -2,10 +2,13 @@ import type { ValuesOf } from '../../../../shared/config/settings.js';
 import { counted } from '../../../../shared/text/counted.js';
 import { type databaseSettings, dialectsByName } from '../../../job-client/relay/config.js';
 import {
+  countOldRows,
   countRows,
   Database,
-  findTables,
+  findOutbox,
   getsNewId,
+  moveOldRows,
+  oldRowsText,
   refusedRows,
   type RefusedTableRow,
   resendRow,
@@ -29,14 +32,12 @@ export const printSchema: ClientHandler<object> = async ({ args: [name = ''], ou
 /** lts outbox status: counts the rows, and lists the refused ones. */
 export const showStatus: ClientHandler<ValuesOf<typeof outboxStatusOptions>> = ({ options, output }) =>
   withDatabase(options, async (database) => {
-    const status = { waiting: 0, oldest_age: 0, refused: 0, refused_rows: [] as RefusedTableRow[] };
-    for (const table of (await findTables(database)).tables) {
-      const { waiting, oldestAgeMs, refused } = await countRows(database, table);
-      status.waiting += waiting;
-      status.oldest_age = Math.max(status.oldest_age, oldestAgeMs);
-      status.refused += refused;
-    }
-    for await (const row of allRefusedRows(database)) {
+    await findOutbox(database);
+    const { waiting, oldestAgeMs, refused } = await countRows(database);
+    const unmoved = await countOldRows(database);
+    const status = { waiting, oldest_age: oldestAgeMs, refused, unmoved, refused_rows: [] as RefusedTableRow[] };
+    if (unmoved > 0) output.message(oldRowsText(unmoved));
+    for await (const row of refusedRows(database)) {
       if (status.refused_rows.length === options.limit) break;
       status.refused_rows.push(row);
     }
@@ -50,8 +51,8 @@ export const showStatus: ClientHandler<ValuesOf<typeof outboxStatusOptions>> = (
 
 function tableOf(rows: readonly RefusedTableRow[]): { head: string[]; rows: (string | number)[][] } {
   return {
-    head: ['table', 'seq', 'group', 'inserted', 'error', 'job'],
-    rows: rows.map((row) => [row.table, row.seq, row.node_group, formatTime(row.created_at), row.error, row.job]),
+    head: ['seq', 'group', 'inserted', 'error', 'job'],
+    rows: rows.map((row) => [row.seq, row.node_group, formatTime(row.created_at), row.error, row.job]),
   };
 }
 
@@ -64,8 +65,9 @@ export const resendRows: ClientHandler<ValuesOf<typeof outboxResendOptions>> = (
   const chosen = new Set(given.map(Number));
   const missing = new Set(chosen);
   return withDatabase(options, async (database) => {
+    await findOutbox(database);
     const result = { resent: 0, need_new_ids: 0 };
-    for await (const row of allRefusedRows(database)) {
+    for await (const row of refusedRows(database)) {
       if (chosen.size > 0 && !chosen.has(row.seq)) continue;
       missing.delete(row.seq);
       if (getsNewId(row) && !options.newIds) result.need_new_ids++;
@@ -83,9 +85,13 @@ export const resendRows: ClientHandler<ValuesOf<typeof outboxResendOptions>> = (
   });
 };
 
-async function* allRefusedRows(database: Database): AsyncGenerator<RefusedTableRow> {
-  for (const table of (await findTables(database)).tables) yield* refusedRows(database, table);
-}
+/** lts outbox move: brings the rows of lts_outbox to lts_submit. */
+export const moveRows: ClientHandler<ValuesOf<typeof databaseSettings>> = ({ options, output }) =>
+  withDatabase(options, async (database) => {
+    const moved = (await findOutbox(database)).hasOldTable ? await moveOldRows(database) : 0;
+    output.data({ moved }, () => `moved ${counted(moved, 'row')} from lts_outbox to lts_submit`);
+    return 'ok';
+  });
 
 async function withDatabase(
   { from, fromPasswordFile }: ValuesOf<typeof databaseSettings>,

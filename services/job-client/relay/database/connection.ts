@@ -1,3 +1,5 @@
+import type { Dialect } from './address.js';
+
 export interface Result {
   rows: unknown[];
   /** Number of rows that the statement has inserted, changed or deleted. */
@@ -9,4 +11,12 @@ export interface Connection {
   run(sql: string, values: readonly string[]): Promise<Result>;
   /** Ends the connection at once. */
   destroy(): void;
+}
+
+/** Runs single statements, each in a transaction of its own. */
+export interface Statements {
+  readonly dialect: Dialect;
+  rows<Row>(sql: string, values?: readonly string[]): Promise<Row[]>;
+  /** Returns the number of rows that the statement has changed. */
+  change(sql: string, values: readonly string[]): Promise<number>;
 }

@@ -1,24 +1,24 @@
 import assert from 'node:assert/strict';
 import { setTimeout } from 'node:timers/promises';
-import { newId, sqlOutbox } from 'light-task-scheduler/client';
+import { newId, outboxRow, outboxSchema } from 'light-task-scheduler/client';
 import { testScheduler } from 'light-task-scheduler/testing';
 
 export const url = process.env.DATABASE_URL;
 
 /** Runs every statement of the outbox through an ORM, and checks that exactly the committed jobs run. */
 export async function check({ dialect = 'postgres', migrate, transaction, insert, query }) {
-  const outbox = sqlOutbox({ dialect });
-  for (const sql of outbox.schemaStatements) await migrate(sql);
+  for (const sql of outboxSchema(dialect).split(';\n').filter(Boolean)) await migrate(sql);
   const mailed = [];
   const lts = await testScheduler({ workers: { shop: { mail: ({ job }) => mailed.push(job.text()) } } });
   const enqueue = async (tx, payload, more) => {
-    const { sql, values } = outbox.insert([{ task_id: newId(), node_group: 'shop', type: 'mail', payload, ...more }]);
-    await insert(tx, sql, values);
+    const row = outboxRow({ task_id: newId(), node_group: 'shop', type: 'mail', payload, ...more });
+    const parameters = dialect === 'sqlite' ? '?, ?' : '$1, $2';
+    await insert(tx, `INSERT INTO lts_submit (node_group, job) VALUES (${parameters})`, [row.node_group, row.job]);
   };
 
   let relay;
   const rolledBack = transaction(async (tx) => {
-    relay = lts.client.relay(outbox, { query });
+    relay = lts.client.relay({ dialect, query });
     await enqueue(tx, 'rolled back');
     await relay.flush();
     throw new Error('no stock');

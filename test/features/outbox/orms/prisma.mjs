@@ -10,6 +10,6 @@ await check({
   query: (sql, values) => prisma.$queryRawUnsafe(sql, ...values),
 });
 // These fail for a column that only the models have.
-await prisma.lts_outbox.findMany();
+await prisma.lts_submit.findMany();
 await prisma.lts_outbox_relay.findMany();
 await prisma.$disconnect();

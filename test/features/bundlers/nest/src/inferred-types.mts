@@ -1,5 +1,5 @@
 // With `declaration: true`, the compiler must find a name for each of these types.
-import { type JobClient, sqlOutbox } from 'light-task-scheduler/client';
+import { type JobClient, outboxRow } from 'light-task-scheduler/client';
 import type { Scheduler } from 'light-task-scheduler/embedded';
 import { jobType } from 'light-task-scheduler/job-type';
 import { runOnce, testScheduler } from 'light-task-scheduler/testing';
@@ -24,7 +24,7 @@ export const members = [
   membersOf(client.limits),
   membersOf(client.workflows),
   membersOf(typed),
-  membersOf({ durable, jobType, runOnce, sqlOutbox, testScheduler }),
+  membersOf({ durable, jobType, runOnce, outboxRow, testScheduler }),
   membersOf(await testScheduler()),
   membersOf<Scheduler>(),
   membersOf<TaskTracker>(),
