@@ -86,18 +86,14 @@ function removeOrphans() {
 
 /**
  * Simplifies the declarations for TypeScript 5, which targets ES5 by default and then refuses `#private` even there.
- * Exports all interfaces: with `declaration: true`, an application's compiler must name each type that it infers. It
- * reaches their files through `./dist/*.js` of package.json, which has only types. Returns the files that the exports
- * of the package reach.
+ * Returns the files that the exports of the package reach.
  */
 function simplifyDeclarations() {
   const entries = Object.values(JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).exports);
   const reached = new Set(entries.filter((entry) => entry.require).map(({ types }) => join(root, types.default)));
   for (const path of reached) {
     const text = readFileSync(path, 'utf8');
-    const simplified = text
-      .replace(/^( +)#private;$/gm, '$1private readonly _private;')
-      .replace(/^interface /gm, 'export $&');
+    const simplified = text.replace(/^( +)#private;$/gm, '$1private readonly _private;');
     if (simplified !== text) writeFileSync(path, simplified);
     for (const [, name] of text.matchAll(/(?:from |import ?\(?)['"](\.[^'"]+)\.js['"]/g))
       reached.add(join(dirname(path), `${name}.d.ts`));

@@ -43,3 +43,4 @@ export type { TraceContext } from '../../shared/trace/trace-context.js';
 export { LtsError } from '../../shared/errors/lts-error.js';
 export { joinMetrics } from '../../shared/metrics/scrape.js';
 export { createLogger, type Logger } from '../../shared/log/logger.js';
+export type * from '../../shared/job/inferred-types.js';

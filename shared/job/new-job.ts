@@ -105,7 +105,7 @@ type ConvenienceTimeField =
   | 'end_time';
 
 /** The members of a job. */
-interface JobMembers extends Omit<Job, ConvenienceField | ConvenienceTimeField>, CronReading {
+export interface JobMembers extends Omit<Job, ConvenienceField | ConvenienceTimeField>, CronReading {
   /** Your name for the job, unique in its group while the job is live. */
   task_id: string;
   /** TaskTracker group that runs the job. */
