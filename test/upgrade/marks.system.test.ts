@@ -32,10 +32,10 @@ async function expectWhole(services: Services, printed: Printed): Promise<void> 
 }
 
 async function expectHashedFound(client: JobClient): Promise<void> {
-  const { job, schedule } = hashedJobs(jobType);
+  const { schedule } = hashedJobs(jobType);
   expect(await client.get(runOf('北京科技'))).toMatchObject({
     state: 'INSTANCE_STATE_EXECUTING',
-    job: { task_id: job.task_id },
+    job: { task_id: '____-b94eb5e2962003fbf3fd9e20' },
   });
   expect(await client.submit(schedule)).toMatchObject({ outcome: 'SUBMIT_OUTCOME_DUPLICATE_IGNORED' });
 }

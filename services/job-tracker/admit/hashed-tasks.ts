@@ -30,6 +30,13 @@ export function mayNameHashedTask(job: Buffer): boolean {
   );
 }
 
+/** Returns the other ids under which the task of a job may be stored. */
+export function otherIdsOf(job: Job__Output): string[] {
+  const original = originalTaskId(job);
+  if (original !== '') return hashedTaskIds(original).includes(job.task_id) ? [original] : [];
+  return isTaskId(job.task_id) ? hashedTaskIds(job.task_id) : [];
+}
+
 /**
  * Finds the stored ids of the tasks that jobs of one group name. It reads the store once, or not at all.
  *
@@ -43,14 +50,12 @@ export async function findStoredIds(
 ): Promise<StoredId> {
   const others = new Map<string, string[]>();
   for (const job of jobs) {
-    for (const text of [job.task_id, ...job.followers, ...job.follows_all]) {
-      const hashed = isTaskId(text) ? hashedTaskIds(text) : [];
-      if (hashed.length > 0) others.set(text, hashed);
-    }
-    const original = originalTaskId(job);
-    if (isTaskId(original) && hashedTaskIds(original).includes(job.task_id)) others.set(job.task_id, [original]);
+    others.set(job.task_id, otherIdsOf(job));
+    for (const text of [...job.followers, ...job.follows_all])
+      if (!others.has(text)) others.set(text, hashedTaskIds(text));
   }
-  const live = new Set(others.size === 0 ? [] : await status.findLiveTasks(nodeGroup, [...others].flat(2)));
+  const ids = [...others].flatMap(([taskId, more]) => (more.length === 0 ? [] : [taskId, ...more]));
+  const live = new Set(ids.length === 0 ? [] : await status.findLiveTasks(nodeGroup, ids.filter(isTaskId)));
   return (taskId) => [taskId, ...(others.get(taskId) ?? [])].find((id) => live.has(id) || declared.has(id)) ?? taskId;
 }
 

@@ -21,7 +21,7 @@ import type { RequestRow } from '../store/request-store.js';
 import type { WithStatus } from '../store/status-store.js';
 import { type Admission, batchJobs } from './admission.js';
 import { refusal, toFirstAnswer } from './answers.js';
-import { findStoredIds, mayNameHashedTask, renamedBytes, renamedFields } from './hashed-tasks.js';
+import { findStoredIds, mayNameHashedTask, otherIdsOf, renamedBytes, renamedFields } from './hashed-tasks.js';
 import { contentHashOf, requestKeyOf } from './request-key.js';
 
 export interface RequestIdDeps {
@@ -154,7 +154,13 @@ function answerAgain(
   }
   const result: SubmitResult = { ...toFirstAnswer(id, first, existingId), resent: true };
   if (state !== undefined) result.first_run_state = `INSTANCE_STATE_${state}`;
-  if (content === contentHashOf(job)) return result;
+  const taskIds = [job.task_id, ...otherIdsOf(job)];
+  if (
+    taskIds.some(
+      (taskId) => content === contentHashOf(Object.assign(Object.create(job) as Job__Output, { task_id: taskId })),
+    )
+  )
+    return result;
   return {
     ...result,
     message: `the request_id was sent before with another task_id, payload, ext_params or timetable, and only that first job runs; ${advice}`,
