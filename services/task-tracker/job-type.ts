@@ -23,10 +23,7 @@ import { type Origin, originKey } from './typed/idle-runners.js';
 import { Checker, type PayloadSchema } from './typed/schema.js';
 import { type FailureOptions, failureRunner, payloadOf, storedResult } from './typed/typed-runner.js';
 
-export type * from '../../shared/job/inferred-types.js';
-export type { Outcome } from './run/outcome.js';
-export type { JobPart, Runner, RunnerContext } from './run/runner.js';
-
+export type * from './inferred-types.js';
 export type { Failure, FailureOptions, NewFailureHandler, PayloadSchema, TypedJob };
 
 /** Fields that may be computed from the payload. */

@@ -5,7 +5,6 @@
  * was applied yet. So a replica first claims such a group with revision 0 and then looks for a higher revision, and it
  * lists the groups to empty only after it has applied its own. Of two replicas, at least one thus sees the other.
  */
-import { LtsError } from '../errors/lts-error.js';
 import type { AppliedGroup__Output } from '../grpc/generated/lts/v1/AppliedGroup.js';
 import type { ApplyDefinitionsResponse__Output } from '../grpc/generated/lts/v1/ApplyDefinitionsResponse.js';
 import type { FailureHandler } from '../grpc/generated/lts/v1/FailureHandler.js';

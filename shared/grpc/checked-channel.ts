@@ -39,7 +39,10 @@ export class CheckedChannel extends Channel {
 function callAfterCheck(address: string, check: Call, createCall: () => Call): Call {
   let call: Call | undefined;
   const held: ((call: Call) => void)[] = [];
-  const pass = (action: (call: Call) => void): void => void (call === undefined ? held.push(action) : action(call));
+  const pass = (action: (call: Call) => void): void => {
+    if (call === undefined) held.push(action);
+    else action(call);
+  };
   return {
     start(metadata, listener) {
       pass((made) => made.start(metadata, listener));

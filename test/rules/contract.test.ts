@@ -58,6 +58,7 @@ describe('the contract', () => {
         'FailStoreService',
         'FeedbackService',
         'JobService',
+        'ProtocolService',
         'ScheduleService',
         'StatisticsService',
         'TaskService',

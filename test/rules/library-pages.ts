@@ -73,7 +73,9 @@ class LibraryPage {
     this.page = page;
     this.described = described;
     this.checker = checker;
-    this.exported = exports.map((each) => this.resolve(each)).toSorted((a, b) => a.name.localeCompare(b.name, 'en'));
+    // Types that are exported only for inferred declarations get a section where a signature names them.
+    const named = exports.filter((each) => !pathOf(each).endsWith('/inferred-types.d.ts'));
+    this.exported = named.map((each) => this.resolve(each)).toSorted((a, b) => a.name.localeCompare(b.name, 'en'));
     this.symbols = new Set(this.exported);
   }
 
@@ -87,7 +89,7 @@ class LibraryPage {
       '## Types',
       ...types.flatMap((symbol) => this.section(symbol)),
       '## Supporting types',
-      'The signatures above use these types. They cannot be imported by name.',
+      'The signatures above use these types.',
     ];
     for (const symbol of this.symbols) if (!this.exported.includes(symbol)) blocks.push(...this.section(symbol));
     return blocks;

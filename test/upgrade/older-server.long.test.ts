@@ -16,7 +16,9 @@ it('a JobTracker of 0.25.0 carries out no call, and the kept job runs once after
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   const start = (release: Release, service: string, ...options: string[]): ServiceProcess => {
     const started = release.start(service, '--data-dir', join(folder, service), ...options);
-    onTestFinished(async () => void (await started.stop()));
+    onTestFinished(async () => {
+      await started.stop();
+    });
     return started;
   };
   const [address, effects, runners] = [
@@ -27,8 +29,7 @@ it('a JobTracker of 0.25.0 carries out no call, and the kept job runs once after
   writeFileSync(effects, '');
   writeFileSync(
     runners,
-    `import { appendFileSync } from 'node:fs';
-    export default ({ job }) => appendFileSync(${JSON.stringify(effects)}, job.taskId + '\\n');`,
+    `import { appendFileSync } from 'node:fs'; export default ({ job }) => appendFileSync(${JSON.stringify(effects)}, job.taskId + '\\n');`,
   );
   const tracker = start(old, 'job-tracker', '--listen', address);
   await tracker.address();

@@ -130,7 +130,7 @@ async function leaveWaitingRuns(services: Services): Promise<void> {
 
 /** The calls for lts_outbox, which the recorded releases have. */
 export interface OldOutboxLibrary {
-  sqlOutbox(options: { dialect: string }): {
+  sqlOutbox: (options: { dialect: string }) => {
     schema: string;
     insert(jobs: Library.JobInput[]): Parameters<OutboxDatabase['commit']>[0];
   };

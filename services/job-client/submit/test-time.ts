@@ -1,7 +1,7 @@
 import { newId } from '../../../shared/ids.js';
 import type { JobInput } from '../../../shared/job/new-job.js';
 import { withShorthands } from '../../../shared/job/library/shorthands.js';
-import type { Clock } from '../../../shared/time/clock.js';
+import { type Clock, systemClock } from '../../../shared/time/clock.js';
 import { delayOf } from '../../../shared/time/relative-time.js';
 
 /** Returns the job without shorthands, and in a test with its id and its `delay` by the time of that. */
@@ -32,4 +32,19 @@ export function msUntil(deadline: number, clock: Clock): number {
 /** Returns the time of the insert of a row. A test moves its time only after it has read all rows. */
 export function insertTime(storedTime: number | string, clock: Clock): number | string {
   return clock.test ? clock.now() : storedTime;
+}
+
+let relayClock: Clock = systemClock;
+
+/** Returns the clock of the ids and delays of new rows of an outbox. */
+export function rowClock(): Clock {
+  return relayClock;
+}
+
+/** Lets new rows follow the clock of a relay in a test, until the returned function is called. */
+export function followClock(clock: Clock): () => void {
+  if (clock.test) relayClock = clock;
+  return () => {
+    if (relayClock === clock) relayClock = systemClock;
+  };
 }

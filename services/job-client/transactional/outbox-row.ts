@@ -8,27 +8,15 @@ import { refuse } from '../../../shared/job/field-checks.js';
 import type { JobInput } from '../../../shared/job/new-job.js';
 import { jobInNamespace } from '../../../shared/namespace/groups.js';
 import { namespaceProblems } from '../../../shared/namespace/names.js';
-import { type Clock, systemClock } from '../../../shared/time/clock.js';
 import { Tracer, tracingProblems } from '../../../shared/trace/open-telemetry.js';
 import { joinTrace, type TraceContext } from '../../../shared/trace/trace-context.js';
 import { submitSchema } from '../relay/submit-sql.js';
 import { startSendSpan } from '../submit/send-span.js';
-import { atTestTime } from '../submit/test-time.js';
+import { atTestTime, rowClock } from '../submit/test-time.js';
 import type { SubmitRow, SubmitRowOptions } from './types.js';
 
 /** A larger job would fit into no call, and hold up its group forever. */
 export const maxJobBytes: number = 4 * 1024 * 1024;
-
-/** The clock of the ids and delays of new rows. */
-let rowClock: Clock = systemClock;
-
-/** Lets new rows follow the clock of a relay in a test scheduler, until the returned function is called. */
-export function followClock(clock: Clock): () => void {
-  if (clock.test) rowClock = clock;
-  return () => {
-    if (rowClock === clock) rowClock = systemClock;
-  };
-}
 
 /** Returns the SQL of `lts outbox schema`, which creates the tables of the outbox unless they exist. */
 export function outboxSchema(dialect: 'postgres' | 'mysql' | 'sqlite'): string {
@@ -60,7 +48,7 @@ export function outboxRow(job: JobInput, options: SubmitRowOptions = {}): Submit
 }
 
 function checkedJob(job: JobInput, namespace: string, trace: TraceContext | undefined): Job {
-  const checked = joinTrace(jobInNamespace(namespace, checkJob(atTestTime(job, rowClock))), trace);
+  const checked = joinTrace(jobInNamespace(namespace, checkJob(atTestTime(job, rowClock()))), trace);
   checked.instance_id ||= newId();
   const { length } = encodeJob(checked);
   if (length > maxJobBytes) refuse('the job', `${length} bytes long`, 'at most 4 MiB');

@@ -154,13 +154,7 @@ function answerAgain(
   }
   const result: SubmitResult = { ...toFirstAnswer(id, first, existingId), resent: true };
   if (state !== undefined) result.first_run_state = `INSTANCE_STATE_${state}`;
-  const taskIds = [job.task_id, ...otherIdsOf(job)];
-  if (
-    taskIds.some(
-      (taskId) => content === contentHashOf(Object.assign(Object.create(job) as Job__Output, { task_id: taskId })),
-    )
-  )
-    return result;
+  if ([job.task_id, ...otherIdsOf(job)].some((taskId) => content === contentHashOf(job, taskId))) return result;
   return {
     ...result,
     message: `the request_id was sent before with another task_id, payload, ext_params or timetable, and only that first job runs; ${advice}`,

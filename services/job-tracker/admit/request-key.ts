@@ -8,8 +8,8 @@ export function requestKeyOf(nodeGroup: string, requestId: string): string {
 }
 
 /** Leaves out what differs in an honest resend: times, traces, and a task id that a library or server has generated. */
-export function contentHashOf(job: Job__Output): number {
+export function contentHashOf(job: Job__Output, taskId: string = job.task_id): number {
   const params = Object.entries(job.ext_params).toSorted(([a], [b]) => (a < b ? -1 : 1));
-  const fields = [isUuid(job.task_id) ? '' : job.task_id, job.cron_expression, job.repeat_interval, params];
+  const fields = [isUuid(taskId) ? '' : taskId, job.cron_expression, job.repeat_interval, params];
   return createHash('sha256').update(JSON.stringify(fields)).update(Buffer.from(job.payload)).digest().readInt32BE();
 }

@@ -51,7 +51,10 @@ export class JournalSender {
   readonly #send: SendCheckpoint = async (signal, next) => {
     // Later items belong to a later checkpoint.
     const due = { chunks: this.chunks.length, received: this.received.length };
-    if (due.chunks + due.received === 0) return void (await this.#call(signal, next()));
+    if (due.chunks + due.received === 0) {
+      await this.#call(signal, next());
+      return;
+    }
     for (;;) {
       const [sent, request] = [this.#sent, next()];
       const end = this.#endOfCall(due.chunks);

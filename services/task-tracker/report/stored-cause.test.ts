@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { FailStore } from '../../../shared/failstore/fail-store.js';
 import type { TaskResult } from '../../../shared/grpc/generated/lts/v1/TaskResult.js';
 import { silentLogger } from '../../../shared/log/logger.js';
-import { oldMessages } from '../../../test/upgrade/old-messages.js';
+import { oldMessages } from '../../../test/kit/old-messages.js';
 import { FailStoreResults } from './result-store.js';
 
 function causeAfterLoad(result: TaskResult): unknown {

@@ -2,10 +2,6 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { packageRoot } from '../../package-root.js';
-import { keptEndingPrefix } from '../../workflow/kept-ending.js';
-import { unknownEnd } from '../../workflow/step-elsewhere.js';
-import { completedDespiteCancel, timedOut } from '../failure-output.js';
-import { earlierRunGone } from '../repeats.js';
 import { endCauseNames, endCauseOf } from './end-cause.js';
 
 it('has the numbers of the contract', () => {
