@@ -128,14 +128,6 @@ func (a *Attempt) Progress(fraction float64, text string) {
 	}
 }
 
-// Input returns the result of an earlier step of the workflow, or an error if it was truncated.
-func (a *Attempt) Input(step string) (string, error) {
-	if truncatedKind(a.Fields.Inputs[step]) == "result" {
-		return "", DoNotRetry(fmt.Errorf("the result of step %s was truncated at 64 KiB", step))
-	}
-	return a.Fields.Inputs[step], nil
-}
-
 // DecodeInput reads the result of an earlier step into a *string as text, or into any other pointer as JSON.
 func (a *Attempt) DecodeInput(step string, into any) error {
 	text, ok := a.Fields.Inputs[step]

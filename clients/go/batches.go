@@ -31,8 +31,7 @@ type attemptParts struct {
 
 	keyWarning, lossWarning sync.Once
 
-	mutex       sync.Mutex
-	isSupported bool
+	mutex sync.Mutex
 	// lastPart is the id of the newest part, which a restored store loses first.
 	lastPart string
 	// endCause is the cause that the attempt reports if it fails. The handler may have reworded the error.
@@ -42,9 +41,6 @@ type attemptParts struct {
 }
 
 func (p *attemptParts) runBatch(ctx context.Context, batch string, parts []Part, maxParallel int) (EndedParts, error) {
-	if err := p.requireSupport(ctx); err != nil {
-		return EndedParts{}, err
-	}
 	// The proxy of each part in another group polls, so their number always has a limit.
 	if slices.ContainsFunc(parts, p.runsElsewhere) {
 		maxParallel = cmp.Or(maxParallel, maxParallelParts)
@@ -73,22 +69,6 @@ func (p *attemptParts) runBatch(ctx context.Context, batch string, parts []Part,
 		return EndedParts{}, err
 	}
 	return EndedParts{Failed: int(end.Failed), parts: p, batch: batch, token: end.NextPageToken}, nil
-}
-
-// requireSupport asks once, because an older tracker would run the parts without their options.
-func (p *attemptParts) requireSupport(ctx context.Context) error {
-	p.mutex.Lock()
-	isSupported := p.isSupported
-	p.mutex.Unlock()
-	if isSupported {
-		return nil
-	}
-	reply, err := p.read(ctx, &ltspb.ReadBatchRequest{})
-	if hasReason(err, "UNSUPPORTED") || err == nil && !reply.HasJobParts {
-		return needsUpdate("RunParts")
-	}
-	p.locked(func() { p.isSupported = p.isSupported || err == nil })
-	return err
 }
 
 func (p *attemptParts) runsElsewhere(part Part) bool {

@@ -10,7 +10,6 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/url"
-	"path"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -55,12 +54,14 @@ type Client struct {
 type gateway struct {
 	address      string
 	calls, waits *grpc.ClientConn
+	// isChecked is true once the gateway has passed checkProtocol.
+	isChecked *atomic.Bool
 }
 
 func newGateway(address string, dial []grpc.DialOption) (g gateway, err error) {
 	// This scheme looks the host up at each dial. The default one pauses for up to two minutes after failed lookups.
 	target := (&url.URL{Scheme: "passthrough", Path: "/" + address}).String()
-	g.address = address
+	g.address, g.isChecked = address, &atomic.Bool{}
 	if g.calls, err = grpc.NewClient(target, dial...); err != nil {
 		return g, err
 	}
@@ -98,7 +99,7 @@ func NewClient(gateways string, options ClientOptions) (*Client, error) {
 	return c, nil
 }
 
-// Close ends the connections. Call it after Worker.Run and Receive have returned.
+// Close ends the connections. Call it after Worker.Run and ReceiveResults have returned.
 func (c *Client) Close() (err error) {
 	c.isClosed.Store(true)
 	for _, gateway := range c.gateways {
@@ -120,6 +121,9 @@ func (c *Client) try(ctx context.Context, timeout time.Duration, method string, 
 
 // invoke makes a call on one of the connections of the gateway with this index.
 func (c *Client) invoke(ctx context.Context, index int64, on *grpc.ClientConn, method string, request, reply proto.Message) error {
+	if err := c.checkProtocol(ctx, index, on); err != nil {
+		return err
+	}
 	var trailer metadata.MD
 	if err := on.Invoke(ctx, method, request, reply, grpc.Trailer(&trailer)); err != nil {
 		return c.failed(index, err, trailer)
@@ -134,9 +138,13 @@ func (c *Client) failed(index int64, cause error, trailer metadata.MD) error {
 	}
 	err := errorOf(c.gateways[index].address, cause, trailer)
 	if err.Transient {
-		c.current.CompareAndSwap(index, (index+1)%int64(len(c.gateways)))
+		c.turnFrom(index)
 	}
 	return err
+}
+
+func (c *Client) turnFrom(index int64) {
+	c.current.CompareAndSwap(index, (index+1)%int64(len(c.gateways)))
 }
 
 // call repeats an idempotent call after transient errors.
@@ -155,9 +163,6 @@ func (c *Client) call(ctx context.Context, method string, request, reply proto.M
 	timeout := min(time.Until(deadline), callTimeout) / time.Duration(min(len(c.gateways), 2))
 	for failures := 0; ; failures++ {
 		err := c.try(ctx, timeout, method, request, reply)
-		if lacksNewerMethod(method, err) {
-			return needsUpdate(path.Base(method))
-		}
 		if !isTransient(err) {
 			return err
 		}

@@ -22,7 +22,7 @@ const (
 )
 
 // endWatcher waits for the ends of runs on one shared stream. When the stream refuses a run or breaks, one poll finds
-// the error, and then the run goes to a stream again. With a server or proxy that has no such stream, only the polls remain.
+// the error, and then the run goes to a stream again. With a proxy that passes no such stream, only the polls remain.
 type endWatcher struct {
 	client    *Client
 	pollSlots chan struct{}
@@ -96,7 +96,12 @@ func (w *endWatcher) currentStream() *endStream {
 }
 
 func (w *endWatcher) serve(stream *endStream) {
-	err := stream.run(w.client.gateways[w.client.current.Load()].waits)
+	index := w.client.current.Load()
+	connection := w.client.gateways[index].waits
+	err := w.client.checkProtocol(context.Background(), index, connection)
+	if err == nil {
+		err = stream.run(connection)
+	}
 	w.mutex.Lock()
 	defer w.mutex.Unlock()
 	if status.Code(err) == codes.Unimplemented {

@@ -3,7 +3,6 @@ package lts
 import (
 	"errors"
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 
@@ -33,18 +32,6 @@ func (e *Error) Is(target error) bool {
 	return target == ErrNotFound && (e.Reason == "NOT_FOUND" || e.Reason == "INSTANCE_NOT_FOUND")
 }
 
-// newerMethods are the calls that some supported servers lack.
-var newerMethods = []string{"ReadBatch", "SendMessage", "PutSchedule", "OpenJournal"}
-
-// lacksNewerMethod recognizes an older gateway by the text of its gRPC library, which gives no reason.
-func lacksNewerMethod(method string, err error) bool {
-	return isTransient(err) && slices.Contains(newerMethods, path.Base(method)) && strings.Contains(err.Error(), "does not implement")
-}
-
-func needsUpdate(feature string) error {
-	return &Error{Reason: "UNSUPPORTED", Message: feature + " needs JobTrackers and gateways of 0.25.0 or newer; update them"}
-}
-
 // RunError is the error of Client.Wait for a run that has ended in another state than SUCCEEDED.
 type RunError struct{ Instance *ltspb.Instance }
 
@@ -72,6 +59,9 @@ func isTransient(err error) bool {
 	failure, ok := errors.AsType[*Error](err)
 	return ok && failure.Transient
 }
+
+// endsPolling tells whether a worker or receiver gives up. They wait out an outage, and the upgrade of an older server.
+func endsPolling(err error) bool { return !isTransient(err) && !hasReason(err, "OLDER_TRACKER") }
 
 func hasReason(err error, reason string) bool {
 	failure, ok := errors.AsType[*Error](err)

@@ -119,7 +119,7 @@ func (s *session) sendPoll() {
 	}
 	if poll := s.poll(0); poll != nil {
 		s.exchange(&s.polls, &ltspb.ExchangeTasksRequest{Poll: poll}, func(_ []*ltspb.ExchangeAnswer, err error) {
-			if err != nil && !isTransient(err) {
+			if err != nil && endsPolling(err) {
 				s.refusal = err
 				s.close()
 			}

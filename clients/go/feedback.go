@@ -11,30 +11,17 @@ import (
 	"light-task-scheduler/lts/ltspb"
 )
 
-// Result is the end of a run with all fields of the contract, as Client.Receive gives it.
-type Result = ltspb.JobResult
-
 // ReceiveResults calls the handler with one result of a group at a time, until the context ends or the gateway refuses.
 // A result is acknowledged after the handler has returned nil. After an error, a panic or 30 s it is delivered again,
 // to any receiver of the group.
 func (c *Client) ReceiveResults(ctx context.Context, group string, handler func(context.Context, RunResult) error) error {
-	return c.Receive(ctx, group, func(ctx context.Context, result *Result) error {
-		return handler(ctx, RunResult{
-			RunID: result.InstanceId, Type: result.GetType(), TaskID: result.TaskId,
-			State: stateOf(result.State), Message: result.Message, EndedAt: timeOf(result.EndedAt),
-		})
-	})
-}
-
-// Receive is ReceiveResults with all fields of the contract.
-func (c *Client) Receive(ctx context.Context, group string, handler func(context.Context, *Result) error) error {
 	warner := warner{log: c.log}
 	for {
 		err := c.receiveStream(ctx, group, handler)
 		if ctx.Err() != nil {
 			return nil
 		}
-		if !isTransient(err) {
+		if endsPolling(err) {
 			return err
 		}
 		warner.warn(err)
@@ -44,11 +31,14 @@ func (c *Client) Receive(ctx context.Context, group string, handler func(context
 	}
 }
 
-func (c *Client) receiveStream(ctx context.Context, group string, handler func(context.Context, *Result) error) error {
+func (c *Client) receiveStream(ctx context.Context, group string, handler func(context.Context, RunResult) error) error {
 	// The stream outlives the context, so that the last acknowledgement arrives.
 	streamCtx, cut := context.WithCancel(context.WithoutCancel(ctx))
 	defer cut()
 	index, duplex := c.current.Load(), &grpc.StreamDesc{ClientStreams: true, ServerStreams: true}
+	if err := c.checkProtocol(ctx, index, c.gateways[index].calls); err != nil {
+		return err
+	}
 	stream, err := c.gateways[index].calls.NewStream(streamCtx, duplex, "/lts.v1.FeedbackService/WatchFeedback")
 	if err != nil {
 		return c.failed(index, err, nil)
@@ -71,11 +61,18 @@ func (c *Client) receiveStream(ctx context.Context, group string, handler func(c
 		for _, result := range frame.Results {
 			handling.Lock()
 			if ctx.Err() == nil {
-				ack := c.ackOf(result.FeedbackId, recovering(func() error { return handler(ctx, result) }))
+				ack := c.ackOf(result.FeedbackId, recovering(func() error { return handler(ctx, runResultOf(result)) }))
 				_ = stream.SendMsg(&ltspb.WatchFeedbackRequest{Frame: &ltspb.WatchFeedbackRequest_Ack{Ack: ack}})
 			}
 			handling.Unlock()
 		}
+	}
+}
+
+func runResultOf(result *ltspb.JobResult) RunResult {
+	return RunResult{
+		RunID: result.InstanceId, Type: result.GetType(), TaskID: result.TaskId,
+		State: stateOf(result.State), Message: result.Message, EndedAt: timeOf(result.EndedAt),
 	}
 }
 

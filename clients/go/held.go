@@ -169,9 +169,6 @@ func (c *journalCalls) Record(item *ltspb.StepItem) (*ltspb.RecordStepsResponse,
 
 func (c *journalCalls) call(ctx context.Context, method string, request, reply proto.Message) error {
 	err := throughOutages(ctx, func() error { return c.session.client.call(ctx, method, request, reply) })
-	if hasReason(err, "UNSUPPORTED") || hasReason(err, "OLDER_TRACKER") {
-		return needsUpdate("HandleDurable")
-	}
 	if hasReason(err, "ATTEMPT_OVER") || hasReason(err, "ATTEMPT_FOREIGN") {
 		c.held.dropLease(ErrLeaseLost)
 	}

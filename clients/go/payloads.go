@@ -6,7 +6,7 @@ import (
 	"reflect"
 )
 
-// PayloadValidator is a payload that checks itself. Submit returns its error, and so does Client.Apply for a schedule.
+// PayloadValidator is a payload that checks itself. Submit returns its error, and so does ApplySchedules for a schedule.
 // A job that reaches a worker with an invalid payload, or with none if the zero value is invalid, fails without a retry.
 // If the payload type is a pointer, nil is invalid.
 type PayloadValidator interface {

@@ -51,11 +51,6 @@ func (c *Client) acceptedRun(ctx context.Context, run Run, result *ltspb.SubmitR
 	return run
 }
 
-// Get returns a run with all fields of the contract. Status has the usual ones.
-func (c *Client) Get(ctx context.Context, run Run) (*ltspb.Instance, error) {
-	return c.getInstance(ctx, &ltspb.GetInstanceRequest{InstanceId: run.ID, NodeGroup: run.group, RequestId: run.requestID})
-}
-
 func (c *Client) getInstance(ctx context.Context, request *ltspb.GetInstanceRequest) (*ltspb.Instance, error) {
 	var reply ltspb.GetInstanceResponse
 	err := c.onceArrived(ctx, Run{ID: request.InstanceId}, func() error {

@@ -40,11 +40,6 @@ type Applied struct {
 	Superseded bool
 }
 
-// Apply is ApplySchedules without KeepEdits.
-func (c *Client) Apply(ctx context.Context, owner string, revision int64, schedules ...Schedule) (Applied, error) {
-	return c.ApplySchedules(ctx, ApplyOptions{Owner: owner, Revision: revision}, schedules...)
-}
-
 // ApplySchedules makes these the only schedules of an owner, in all groups. Each replica may call it at its start.
 func (c *Client) ApplySchedules(ctx context.Context, options ApplyOptions, schedules ...Schedule) (Applied, error) {
 	revision := options.Revision
@@ -94,9 +89,6 @@ func (a *applier) listGroups(ctx context.Context) (names []string) {
 	var reply ltspb.ListAppliedGroupsResponse
 	request := &ltspb.ListAppliedGroupsRequest{Owner: a.Owner}
 	a.err = a.client.call(ctx, "/lts.v1.ScheduleService/ListAppliedGroups", request, &reply)
-	if a.err == nil && a.KeepEdits && !reply.KnowsKeepEdits {
-		a.err = needsUpdate("KeepEdits")
-	}
 	for _, group := range reply.Groups {
 		names = append(names, group.NodeGroup)
 		a.Superseded = a.Superseded || group.Revision > a.Revision

@@ -38,7 +38,7 @@ const (
 // RunResult is the end of a run, as Client.ReceiveResults gives it.
 type RunResult struct {
 	RunID string
-	// Type is the name of the job's type. In a received result, servers before 0.25.0 leave it empty.
+	// Type is the name of the job's type.
 	Type   string
 	TaskID string
 	State  State

@@ -7,7 +7,7 @@ import time
 from collections.abc import Iterable, Iterator, Mapping, Sized
 from typing import Any
 
-from ._errors import DoNotRetry, LtsError
+from ._errors import DoNotRetry
 from ._parts import EndedParts, PartResult, Parts
 from ._texts import name_refusal
 from ._values import Json, truncated_kind
@@ -23,9 +23,6 @@ def run_batch(parts: Parts, name: str, given: Iterable[Mapping[str, Any]], max_p
     if parts.is_part:
         advice = "make the part with job.part(name, ...), or let it call add_parts, and its run waits"
         raise DoNotRetry(f"a part or shard cannot wait for parts; {advice}")
-    # An older tracker might run the parts without their batch.
-    if parts.has_job_parts is None:
-        parts.has_job_parts = bool(_read_batch(parts, "").get("has_job_parts"))
     window = _PartWindow(parts, name, given, max_parallel)
     while window.has_more():
         parts.add_to_batch(name, window.next_turn())
@@ -42,8 +39,6 @@ class _PartWindow:
         self._size = len(given) if isinstance(given, Sized) else 0
         self._rest = iter(given)
         self._ahead: list[Mapping[str, Any]] = []
-        if max_parallel:
-            self._require_support()
 
     def has_more(self) -> bool:
         self._ahead = self._ahead or list(itertools.islice(self._rest, 1))
@@ -55,18 +50,12 @@ class _PartWindow:
             request = dict(max_parallel=self.max_parallel, has_more=True, size=self._size)
             room = _wait_for("room", self._parts, self._name, **request)["room"]
         while room > 0 and self.has_more():
-            if self._ahead[0].get("as_job"):
-                self._require_support()
-                # The proxy of each part in another group polls, so their number always has a limit.
-                if not self.max_parallel and self._parts.runs_elsewhere(self._ahead[0]):
-                    self.max_parallel = _MAX_PARALLEL_PARTS
-                    return
+            # The proxy of each part in another group polls, so their number always has a limit.
+            if not self.max_parallel and self._ahead[0].get("as_job") and self._parts.runs_elsewhere(self._ahead[0]):
+                self.max_parallel = _MAX_PARALLEL_PARTS
+                return
             room -= 1
             yield self._ahead.pop()
-
-    def _require_support(self) -> None:
-        if not self._parts.has_job_parts:
-            raise RuntimeError("job.part and max_parallel need JobTrackers and gateways of 0.25.0 or newer")
 
 
 def _wait_for(field: str, parts: Parts, name: str, **request: object) -> Json:
@@ -97,10 +86,4 @@ def whole_results(results: list[PartResult], allow_truncated: bool = False) -> l
 
 
 def _read_batch(parts: Parts, name: str, **fields: object) -> Json:
-    request = dict(batch=name, joined=len(parts.joined.get(name, ())), **fields)
-    try:
-        return parts.read_batch(request)
-    except LtsError as error:
-        if error.reason == "UNSUPPORTED":
-            raise RuntimeError("run_parts needs JobTrackers and gateways of 0.24.0 or newer; update them") from error
-        raise
+    return parts.read_batch(dict(batch=name, joined=len(parts.joined.get(name, ())), **fields))

@@ -30,8 +30,8 @@ def is_refused(result: Json) -> bool:
 
 
 def may_repeat(result: Json) -> bool:
-    """Whether a job was refused for a temporary reason. Older servers tell that only by the code UNAVAILABLE."""
-    return is_refused(result) and bool(result.get("may_repeat") or result.get("code") == 14)
+    """Whether a job was refused for a temporary reason."""
+    return is_refused(result) and bool(result.get("may_repeat"))
 
 
 def checked_id(instance_id: str) -> str:

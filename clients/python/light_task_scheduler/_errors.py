@@ -101,6 +101,11 @@ class BatchFailed(LtsError):
         self.results = results or []
 
 
+def ends_polling(error: LtsError) -> bool:
+    """Whether a worker or receiver gives up. They wait out an outage, and the upgrade of an older server."""
+    return not error.is_transient and error.reason != "OLDER_TRACKER"
+
+
 def members_of(error: BaseException) -> tuple[BaseException, ...]:
     """Returns the members of an exception group, as a TaskGroup raises it. Other exceptions have none."""
     return error.exceptions if isinstance(error, BaseExceptionGroup) else ()

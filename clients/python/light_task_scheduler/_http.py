@@ -18,7 +18,8 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 from ._errors import LtsError
-from ._values import Json
+from ._values import Json, encode
+from ._version import PROTOCOL, VERSION
 
 CALL_TIMEOUT = 30.0
 #: The sockets of all clients. A forked process opens new ones.
@@ -133,10 +134,34 @@ class Consoles:
                     self._tls.load_cert_chain(Path(access, "tls.crt"), Path(access, "tls.key"), password="")
         self._lock = threading.Lock()
         self._current = 0
+        # Indexes of the consoles that know the protocol of this library.
+        self._checked: set[int] = set()
         self._idle: list[tuple[http.client.HTTPConnection, float]] = []
         self._pid = os.getpid()
 
     def post(self, method: str, body: bytes, timeout: float) -> Json:
+        """Makes one try. A console gets no call before it has passed the check of the protocol."""
+        index, until = self._current, time.monotonic() + timeout
+        if index not in self._checked:
+            self._check_protocol(index, timeout)
+            timeout = max(until - time.monotonic(), 0.05)
+        return self._post(index, method, body, timeout)
+
+    def _check_protocol(self, index: int, timeout: float) -> None:
+        try:
+            self._post(index, "ProtocolService/CheckProtocol", encode({"protocol": PROTOCOL}), timeout)
+        except LtsError as error:
+            if error.reason not in ("UNSUPPORTED", "OLDER_TRACKER"):
+                raise
+            with self._lock:
+                self._turn_from(index)
+            message = f"the server at {self._urls[index].netloc} is older than this library ({VERSION})"
+            # The error is transient only if another console can take the call.
+            status = 503 if self._checked else 501
+            raise LtsError("OLDER_TRACKER", f"{message}; upgrade the JobTrackers, then the gateways", status) from None
+        self._checked.add(index)
+
+    def _post(self, index: int, method: str, body: bytes, timeout: float) -> Json:
         headers = {"content-type": "application/json"}
         # The file is read each time, because tokens are renewed in place.
         if self._token_file:
@@ -144,7 +169,7 @@ class Consoles:
                 self._token = self._token_file.read_text().strip() or self._token
         if self._token:
             headers["authorization"] = f"Bearer {self._token}"
-        index, connection = self._connection(timeout)
+        connection = self._connection(index, timeout)
         url = self._urls[index]
         connection.response_class = _ConsoleResponse
         try:
@@ -176,7 +201,7 @@ class Consoles:
             raise LtsError(refusal, reply.get("message", f"status {status}"), status)
         return reply
 
-    def _connection(self, timeout: float) -> tuple[int, http.client.HTTPConnection]:
+    def _connection(self, index: int, timeout: float) -> http.client.HTTPConnection:
         # A forked process must share neither the sockets nor the lock of its parent.
         if self._pid != os.getpid():
             self._lock, self._idle, self._pid = threading.Lock(), [], os.getpid()
@@ -184,14 +209,13 @@ class Consoles:
             # Proxies close idle connections, some after 5 s.
             while self._idle and time.monotonic() - self._idle[0][1] > 3:
                 self._idle.pop(0)[0].close()
-            index = self._current
-            if self._idle and (connection := self._idle.pop()[0]).sock is not None:
+            if index == self._current and self._idle and (connection := self._idle.pop()[0]).sock is not None:
                 connection.sock.settimeout(timeout)
-                return index, connection
+                return connection
         url = self._urls[index]
         if url.scheme == "https":
-            return index, http.client.HTTPSConnection(url.netloc, timeout=timeout, context=self._tls)
-        return index, http.client.HTTPConnection(url.netloc, timeout=timeout)
+            return http.client.HTTPSConnection(url.netloc, timeout=timeout, context=self._tls)
+        return http.client.HTTPConnection(url.netloc, timeout=timeout)
 
     def _release(self, index: int, connection: http.client.HTTPConnection, has_failed: bool) -> None:
         """Keeps a connection for the next call, or turns to the next console."""
@@ -199,7 +223,11 @@ class Consoles:
             if index == self._current and not has_failed:
                 return self._idle.append((connection, time.monotonic()))
             connection.close()
-            if index == self._current:
-                self._current = (index + 1) % len(self._urls)
-                while self._idle:
-                    self._idle.pop()[0].close()
+            self._turn_from(index)
+
+    def _turn_from(self, index: int) -> None:
+        """Call it with the lock."""
+        if index == self._current:
+            self._current = (index + 1) % len(self._urls)
+            while self._idle:
+                self._idle.pop()[0].close()

@@ -1,22 +1,18 @@
 """The parts that one attempt adds and waits for."""
 
-import functools
 import itertools
 import json
 import time
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, Callable, NamedTuple
 
-from ._checkpoint_writer import CheckpointWriter
 from ._client import Client, is_refused, may_repeat
 from ._errors import DoNotRetry, LtsError, Stopped
 from ._http import CALL_TIMEOUT, retry_pause
 from ._jobs import batches, written_job
 from ._link import Link, interruption
 from ._namespace import in_namespace
-from ._older_servers import KEPT_PREFIX, has_kept_outcome
 from ._played import now_ms
-from ._replay import ReplayedWaits
 from ._texts import name_refusal
 from ._values import Json, encode
 
@@ -32,6 +28,8 @@ _MAX_BATCH_PARTS = 125
 _PARTS_LOST = "the store has lost its parts"
 _BATCH_PREFIX = "batch:"
 _OUTCOME_PREFIX = "ATTEMPT_OUTCOME_"
+# Start of the message in which an interrupted attempt keeps its result. The Node.js library writes the same.
+_KEPT_PREFIX = "the worker stopped during the wait for the parts; the runner had returned "
 
 
 class PartResult(NamedTuple):
@@ -54,32 +52,24 @@ class EndedParts(NamedTuple):
 class Parts:
     """A part has a name within its run, so a later attempt that adds it again finds the first one."""
 
-    def __init__(self, client: Client, link: Link, task: Json, checkpoints: CheckpointWriter) -> None:
+    def __init__(self, client: Client, link: Link, task: Json) -> None:
         self._client, self._link, self._task, self._job = client, link, task, task["job"]
         self.is_part = "parent" in self._job and not self._job["parent"].get("step")
         self._signals = len(task.get("run_state", {}).get("signals", {}))
         self._must_wait = bool(task.get("has_parts") or task.get("kept_ending"))
         self._warns_of_loss = self._job.get("on_worker_loss") == "ON_WORKER_LOSS_FAIL"
-        self.replay = ReplayedWaits(
-            lambda: self._list(with_jobs=True, page_size=1_000), lambda text: link.log(text, "WARN"), checkpoints
-        )
-        self._wait_number = 1
+        # Failed parts that the runner had handled, according to a kept end.
         self._seen_failures = 0
         #: For each batch, the ids of the given parts that `add` had stored.
         self.joined: dict[str, set[str]] = {}
-        #: Whether the JobTrackers know max_parallel and parts that are jobs. None until the first batch has asked.
-        self.has_job_parts: bool | None = None
         self._warns_of_key = bool(self._job.get("limit_key") or self._job.get("root_run", {}).get("under_key"))
 
     def add(self, parts: Iterable[Mapping[str, Any]]) -> int:
-        if isinstance(parts, (list, tuple)) and self._task["attempt"] > 1:
-            self.replay.preview_parts(parts)
         count = 0
         for batch in batches(map(self._job_of, parts), _MAX_BATCH_PARTS):
             self._must_wait = True
             self._send(batch)
             count += len(batch)
-        self.replay.store_mark()
         return count
 
     def add_to_batch(self, name: str, parts: Iterable[Mapping[str, Any]]) -> None:
@@ -104,37 +94,20 @@ class Parts:
         origin: str = part["job"].get("parent", {}).get("origin", "")
         return origin.startswith(_BATCH_PREFIX) or any(part["instance_id"] in ids for ids in self.joined.values())
 
-    def wait(self) -> EndedParts:
-        """Waits for the runner, whose next code must not run in a retry that has left out a half-done part."""
-        number, self._wait_number = self._wait_number, self._wait_number + 1
-        ended = self._wait(number)
-        if self._job.get("repeats"):
-            reply = self._get(self._task["instance_id"], ended_wait=number)
-            if error := reply.get("left_out_parts"):
-                self._link.end_cause = reply.get("left_out_cause", "END_CAUSE_UNSPECIFIED")
-                raise DoNotRetry(error)
-        return ended
-
-    def _wait(self, number: int = 0) -> EndedParts:
-        if self.is_part:
-            raise DoNotRetry("a part cannot wait for parts; the run that it belongs to waits for all of them")
-        self._must_wait, began_at = True, time.monotonic()
+    def _wait(self) -> int:
+        """Waits for all parts of the run, and returns the number of those outside of batches that have failed."""
+        began_at = time.monotonic()
         while live := next(self._list(states=_LIVE_STATES, page_size=1), None):
             self.pause(live["job"].get("type"), began_at)
-        later = self.replay.later_than(number) if number and self._task["attempt"] > 1 else set()
         listed = self._list(states=_FAILED_STATES, page_size=1_000)
         # Only the runner decides what a failure in a batch means.
-        failed = [part["job"]["task_id"] in later for part in listed if number or not self._is_in_batch(part)]
-        failures = failed.count(False)
-        if any(failed):
-            self.replay.on_used()
+        failed = sum(not self._is_in_batch(part) for part in listed)
         self.require_stored()
         # A cancel ends the parts before the worker learns of it.
         if failed and self._get(self._task["instance_id"])["instance"]["state"] == "INSTANCE_STATE_CANCELLING":
             self._link.ask_to_stop("CANCELLED")
             self._link.sleep(0)
-        self._must_wait, self._seen_failures = bool(later), failures
-        return EndedParts(failures, functools.partial(self._results, later))
+        return failed
 
     def wait_for_earlier(self) -> None:
         """Waits for the parts of earlier attempts before a durable job sleeps. The next attempt replays that sleep."""
@@ -143,17 +116,16 @@ class Parts:
 
     def finish(self, ending: Json) -> Json:
         """Returns the end of a runner that has returned or sleeps, after the parts that it has not waited for."""
-        self.replay.check_end()
         seen = self._seen_failures
         try:
-            unseen = self._wait().failed - seen if self._must_wait and not self.is_part else 0
+            unseen = self._wait() - seen if self._must_wait and not self.is_part else 0
         except Stopped:
             end = interruption(self._link.stop_reason)
             if end["outcome"] == "INTERRUPTED" and self._link.stop_reason != _PARTS_LOST:
                 outcome, delay = _OUTCOME_PREFIX + ending["outcome"], ending.get("delay", 0)
                 retry_at = delay and now_ms() + delay
                 kept = dict(outcome=outcome, retryAt=retry_at, signals=self._signals, failures=seen)
-                end["message"] = f"{KEPT_PREFIX}{encode(kept).decode()}\n{ending['message']}"
+                end["message"] = f"{_KEPT_PREFIX}{encode(kept).decode()}\n{ending['message']}"
                 end["end_cause"] = "END_CAUSE_OUTCOME_KEPT"
             return end
         if unseen > 0:
@@ -166,15 +138,14 @@ class Parts:
         if kept := self._task.get("kept_ending"):
             return self._resume_ending(kept)
         for attempt in reversed(self._earlier_attempts() if self._must_wait else []):
-            outcome, message = attempt.get("outcome"), attempt.get("message", "")
-            if outcome not in ("ATTEMPT_OUTCOME_INTERRUPTED", "ATTEMPT_OUTCOME_LOST"):
+            if attempt.get("outcome") not in ("ATTEMPT_OUTCOME_INTERRUPTED", "ATTEMPT_OUTCOME_LOST"):
                 break
-            if has_kept_outcome(attempt):
-                return self._resume_ending(message)
+            if attempt.get("end_cause") == "END_CAUSE_OUTCOME_KEPT":
+                return self._resume_ending(attempt["message"])
         return None
 
     def _resume_ending(self, message: str) -> Json:
-        line, _, result = message.removeprefix(KEPT_PREFIX).partition("\n")
+        line, _, result = message.removeprefix(_KEPT_PREFIX).partition("\n")
         kept = json.loads(line)
         self._seen_failures = kept["failures"]
         ending = {"outcome": kept["outcome"].removeprefix(_OUTCOME_PREFIX), "message": result}
@@ -186,13 +157,7 @@ class Parts:
         return ending
 
     def _earlier_attempts(self) -> list[Json]:
-        try:
-            reply = self._call("AdminService/ListAttempts", {"instance_id": self._task["instance_id"]})
-        except LtsError as error:
-            # Servers before 0.23.0 show no attempts to workers.
-            if error.reason == "NOT_PERMITTED":
-                return []
-            raise
+        reply = self._call("AdminService/ListAttempts", {"instance_id": self._task["instance_id"]})
         return [each for each in reply.get("attempts", []) if each["attempt"] < self._task["attempt"]]
 
     def _job_of(self, part: Mapping[str, Any], batch: str = "") -> Json:
@@ -212,7 +177,7 @@ class Parts:
             job = self._stored_job_part(job)
         job.update({key: self._job[key] for key in ("node_group", "trace_parent", "trace_state") if key in self._job})
         job["parent"] = {key: self._task[key] for key in ("instance_id", "fencing_token")}
-        job["parent"]["wait_number"] = self._wait_number
+        job["parent"]["wait_number"] = 1
         if is_job:
             job["parent"]["step"] = True
         job["task_id"] = str(job.pop("name"))
@@ -220,8 +185,6 @@ class Parts:
             raise LtsError("INVALID_ARGUMENT", refusal)
         if batch:
             job["parent"]["origin"] = _BATCH_PREFIX + batch
-        elif self._task["attempt"] > 1:
-            self.replay.check_part(job)
         return job
 
     def runs_elsewhere(self, part: Mapping[str, Any]) -> bool:
@@ -271,22 +234,8 @@ class Parts:
             self._link.ask_to_stop(_PARTS_LOST)
             self._link.sleep(0)
 
-    def _results(self, later: set[str], allow_truncated: bool = False) -> list[PartResult]:
-        self.replay.on_used()
-        results = []
-        for part in self._list(by_arrival=True, page_size=100):
-            name, is_cut = part["job"]["task_id"], bool(part.get("truncated"))
-            if name in later:
-                continue
-            succeeded = part["state"] == "INSTANCE_STATE_SUCCEEDED"
-            results.append(PartResult(name, part["instance_id"], succeeded, part.get("message", ""), is_cut))
-        if not allow_truncated and (cut := next((part for part in results if part.truncated), None)):
-            advice = "check the attribute truncated of each result"
-            self._link.log(f"the result of part {cut.name} was truncated at 64 KiB; {advice}", "WARN")
-        return results[::-1]
-
-    def _get(self, instance_id: str, **request: object) -> Json:
-        request.update(instance_id=instance_id, node_group=self._job["node_group"], without_payload=True)
+    def _get(self, instance_id: str) -> Json:
+        request = dict(instance_id=instance_id, node_group=self._job["node_group"], without_payload=True)
         return self._call("AdminService/GetInstance", request)
 
     def _list(self, **request: object) -> Iterator[Json]:

@@ -60,6 +60,7 @@ class Runners:
 
     def _end_of(self, task: Task) -> Json:
         try:
+            task._writer.require_readable()
             ending = task._parts.kept_ending() or self._success_or_sleep(task)
             if task._link.ending is None:
                 return task._parts.finish(ending)

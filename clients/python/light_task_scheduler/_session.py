@@ -15,7 +15,7 @@ from functools import cached_property, partial
 from typing import Any, Callable
 
 from ._attempt import Attempt
-from ._errors import LtsError
+from ._errors import LtsError, ends_polling
 from ._exchange import Exchange
 from ._http import CALL_TIMEOUT, retry_pause
 from ._jobs import MAX_CALL_BYTES
@@ -248,7 +248,7 @@ class Session:
         if kind == "poll":
             self._poll_failures += 1
             self._poll_at = time.monotonic() + retry_pause(self._poll_failures)
-            if isinstance(error, LtsError) and not error.is_transient:
+            if isinstance(error, LtsError) and ends_polling(error):
                 self.refusal = error
                 return
         self._warn(error)

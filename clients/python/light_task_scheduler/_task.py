@@ -122,9 +122,7 @@ class Task:
         if limit := int(self.job.get("execution_timeout", 0)):
             self._link.limit_at = time.monotonic() + limit / 1000
         self._writer = CheckpointWriter(client, self._link, self.job.get("node_group") or node["node_group"], task)
-        self._first_checkpoint = self._writer.text or "null"
-        self._parts = Parts(client, self._link, task, self._writer)
-        self._parts.replay.has_old_checkpoint = self._first_checkpoint != "null"
+        self._parts = Parts(client, self._link, task)
         self._client = client
         # Only a durable job has steps.
         self._steps: Steps | None = None
@@ -150,7 +148,6 @@ class Task:
             text = self._transactions.deferred_text() or self._writer.text or "null"
             if text not in self._parsed:
                 self._parsed = {text: read_checkpoint(text)}
-            self._parts.replay.may_resume |= self._parsed[text] is not None and not self._save_count
             return self._parsed[text]
 
     def save(self, value: object) -> None:
@@ -171,11 +168,9 @@ class Task:
         if self._steps:
             self._steps.journal.refuse("a durable job cannot save a checkpoint; return the value from a step")
         with self._lock:
-            self._parts.replay.check_save()
             text = written_checkpoint(value)
             self._parsed = {}
             self._save_count += 1
-            self._parts.replay.has_old_checkpoint = self._first_checkpoint not in ("null", text)
             return self._save_count, text
 
     def _store(self, number: int, text: str) -> None:
@@ -221,13 +216,8 @@ class Task:
         return run_batch(self._parts, name, parts, max_parallel)
 
     def add_parts(self, parts: Iterable[Mapping[str, Any]]) -> int:
-        """Stores parts, each with a `name` and the fields of a job, and returns their number."""
-        return self._parts.add(parts)
+        """Stores further parts of the run without waiting, as a part or shard must, and returns their number.
 
-    def wait_for_parts(self) -> EndedParts:
-        """Frees the slot, and waits until all parts have ended. Their failures are then the runner's to handle."""
-        if self._steps:
-            self._steps.journal.refuse("a durable job cannot call wait_for_parts; use run_parts")
-        if is_on_event_loop():
-            raise DoNotRetry("the wait would block the event loop; use await asyncio.to_thread(task.wait_for_parts)")
-        return self._parts.wait()
+        Each has a `name` and the fields of a job. The run ends after them, and fails if one of them does.
+        """
+        return self._parts.add(parts)

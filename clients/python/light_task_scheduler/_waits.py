@@ -28,8 +28,6 @@ _SHORT_POLL_SECONDS = 0.02
 # Polls stay short for this time after a wait has begun during a call.
 _BUSY_SECONDS = 0.1
 _REFUSAL_PAUSE_SECONDS = 0.5
-# Time after which a server without PollRuns is asked again, since it may have been updated.
-_RECHECK_SECONDS = 30.0
 _REFUSAL_STATUSES = {"INSTANCE_NOT_FOUND": 404, "DUPLICATE_IGNORED": 409}
 
 
@@ -86,7 +84,6 @@ class Waits:
         self._called_at = 0.0
         self._active_at = 0.0
         self._busy_until = 0.0
-        self._older_server_until = 0.0
 
     def add(self, wait: RunWait, call: CallOnce) -> None:
         """Begins a wait. A cancel of its future ends it."""
@@ -139,7 +136,7 @@ class Waits:
             self._await_next_wait(batch)
 
     def _pace(self) -> None:
-        if len(self._waits) > _MAX_UNPACED_WAITS and time.monotonic() >= self._older_server_until:
+        if len(self._waits) > _MAX_UNPACED_WAITS:
             time.sleep(max(0.0, self._called_at + _PACED_SECONDS - time.monotonic()))
         self._called_at = time.monotonic()
 
@@ -147,33 +144,24 @@ class Waits:
         """Returns the waits of the next call, and the time for which it may stay open."""
         now = time.monotonic()
         due = [each for each in self._waits if each.paused_until <= now]
-        is_older_server = now < self._older_server_until
-        batch = due[:1 if is_older_server else self._batch_size]
+        batch = due[:self._batch_size]
         seconds = self._longest_poll
         if now < self._busy_until:
             seconds = _SHORT_POLL_SECONDS
         elif len(batch) < len(due):
             # The others await their turn. It comes sooner while waits begin and end.
-            calm_seconds = min((now - self._active_at) / 4, 1.0)
-            seconds = max(_SHORT_POLL_SECONDS / 4, calm_seconds / (len(due) if is_older_server else 1))
+            seconds = max(_SHORT_POLL_SECONDS / 4, min((now - self._active_at) / 4, 1.0))
         resume_times = [each.paused_until for each in self._waits if each.paused_until > now]
         end_at = min([now + min(seconds, self._longest_poll), *resume_times, *(each.until for each in self._waits)])
         return batch, max(0.0, end_at - now)
 
     def _ask(self, call: CallOnce, batch: list[RunWait], seconds: float, interruption: Interruption) -> None:
-        is_older_server = time.monotonic() < self._older_server_until
         try:
             with interruption:
-                if is_older_server:
-                    self._get_instance(call, batch[0], seconds)
-                else:
-                    self._poll_runs(call, batch, seconds)
+                self._poll_runs(call, batch, seconds)
         except CallInterrupted:
             return
         except LtsError as error:
-            if not is_older_server and error.reason in ("UNSUPPORTED", "OLDER_TRACKER"):
-                self._older_server_until = time.monotonic() + _RECHECK_SECONDS
-                return
             # A token for a part of the namespace may not name all of it.
             if error.reason == "NOT_PERMITTED" and self._scope:
                 self._scope = {}
@@ -225,17 +213,16 @@ class Waits:
         # Only GetInstance finds a run by its request id.
         if provisional:
             self._pace()
-            self._get_instance(call, min(provisional, key=lambda each: each.looked_up_at), 0.001)
+            self._get_instance(call, min(provisional, key=lambda each: each.looked_up_at))
 
-    def _get_instance(self, call: CallOnce, wait: RunWait, seconds: float) -> None:
+    def _get_instance(self, call: CallOnce, wait: RunWait) -> None:
         wait.looked_up_at = time.monotonic()
-        request = {**wait.name, "without_payload": True, "wait": math.ceil(min(seconds, 1.5) * 1000)}
+        request = {**wait.name, "without_payload": True, "wait": 1}
         try:
             instance = call("AdminService/GetInstance", request)["instance"]
         except LtsError as error:
             self._on_failed_call([wait], error)
         else:
-            self._long_poll = None
             wait.on_instance(instance)
 
     def _expire(self) -> None:

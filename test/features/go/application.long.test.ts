@@ -8,7 +8,7 @@ import { packageRoot } from '../../../shared/package-root.js';
 import { goFolder } from '../../kit/go.js';
 import { ltsLauncher } from '../../kit/lts-launcher.js';
 import { systemPart } from '../../kit/system-parts.js';
-import { olderRelease, Server } from '../../harness/libraries/conformance/server.js';
+import { Server } from '../../harness/libraries/conformance/server.js';
 import { startRelay } from '../../harness/libraries/outbox.js';
 import { exampleOf, Program } from '../../harness/libraries/programs.js';
 import { rollOut } from '../../harness/libraries/rollout.js';
@@ -80,14 +80,3 @@ it.each(['postgres', 'mariadb'] as const)('database/sql on %s submits only the j
   const output = await new Program(program, [...source, server.addresses.grpc]).result();
   expect(output.match(/^ran .*/gm)).toEqual(['ran 订单😀 committed']);
 });
-
-it('on an older server, the Go module refuses what that would ignore or lacks, and does the rest', async () => {
-  const program = await build('older', readFileSync(join(packageRoot, 'test/features/go/older_server.go'), 'utf8'));
-  olderRelease();
-  const server = new Server('older');
-  onTestFinished(() => server.close());
-  await server.start();
-  expect(await new Program(program, [server.addresses.grpc]).result()).toMatch(
-    /^.*PutSchedule needs .*\n.*KeepEdits needs .*\n<nil>\nWAITING <nil>\n$/,
-  );
-}, 900_000);

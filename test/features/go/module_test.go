@@ -153,7 +153,7 @@ func TestValidatePayload(t *testing.T) {
 	equal(t, resultOf(kind.Submit(ctx, client, retention{Days: 1})), `{"Days":1}`)
 	_, err := kind.Submit(ctx, client, retention{})
 	contains(t, err, "days must be at least 1")
-	_, err = client.Apply(ctx, t.Name(), 1, kind.Schedule("purge", retention{}, lts.Every(time.Hour)))
+	_, err = client.ApplySchedules(ctx, lts.ApplyOptions{Owner: t.Name(), Revision: 1}, kind.Schedule("purge", retention{}, lts.Every(time.Hour)))
 	contains(t, err, "days must be at least 1")
 }
 
@@ -180,8 +180,7 @@ func TestSubmit(t *testing.T) {
 	t.Parallel()
 	kind := lts.Define[int](t.Name(), "job", lts.Delay(time.Hour), lts.Priority(7))
 	first := must(kind.Submit(ctx, client, 1, lts.TaskID("a"), lts.Priority(0), func(j *ltspb.Job) { j.Title = "T" }))
-	stored := must(client.Get(ctx, lts.Run{ID: first.ID}))
-	equal(t, []any{stored.State, *stored.Job.Priority, stored.Job.Title}, "[INSTANCE_STATE_WAITING 0 T]")
+	equal(t, must(client.Status(ctx, lts.Run{ID: first.ID})).State, "WAITING")
 	second := must(kind.Submit(ctx, client, 2, lts.TaskID("a")))
 	equal(t, []bool{first.Duplicate, second.Duplicate, second.ID == first.ID}, "[false true true]")
 	_, err := lts.Define[int](t.Name(), "other").Submit(ctx, client, 1, lts.TaskID("a"))
@@ -193,6 +192,8 @@ func TestSubmit(t *testing.T) {
 	for _, run := range []lts.Run{once, {ID: first.ID}} {
 		equal(t, must(client.Cancel(ctx, run)), "CANCEL_OUTCOME_CANCELLED")
 	}
+	cancelled, _ := errors.AsType[*lts.RunError](client.Wait(ctx, first, nil))
+	equal(t, []any{*cancelled.Instance.Job.Priority, cancelled.Instance.Job.Title}, "[0 T]")
 }
 
 func TestRetryDelayKeepsTheBackoff(t *testing.T) {
@@ -209,10 +210,10 @@ func TestRefusals(t *testing.T) {
 	contains(t, err, "transport level security")
 	short, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
 	defer cancel()
-	_, err = must(lts.NewClient(os.Getenv("CLOSED"), lts.ClientOptions{})).Get(short, lts.Run{})
+	_, err = must(lts.NewClient(os.Getenv("CLOSED"), lts.ClientOptions{})).Status(short, lts.Run{})
 	failure, _ := errors.AsType[*lts.Error](err)
 	equal(t, []any{failure.Reason, failure.Transient, errors.Is(err, context.DeadlineExceeded)}, "[UNREACHABLE true true]")
-	contains(t, client.Receive(ctx, "no group", nil), "submit_node_group")
+	contains(t, client.ReceiveResults(ctx, "no group", nil), "submit_node_group")
 	worker := lts.NewWorker(client, "no group", lts.WorkerOptions{})
 	contains(t, worker.Run(ctx), "needs a handler")
 	lts.Define[int]("no group", "job").Handle(worker, echo)
@@ -290,7 +291,7 @@ func TestIgnoredContext(t *testing.T) {
 	run := must(kind.Submit(ctx, client, 0))
 	_, _ = <-begun, <-begun
 	contains(t, stop(), run.ID+" ignores its context")
-	equal(t, must(client.Get(ctx, run)).State, "INSTANCE_STATE_EXECUTING")
+	equal(t, must(client.Status(ctx, run)).State, "EXECUTING")
 }
 
 func TestShardsAndSlots(t *testing.T) {
@@ -329,7 +330,7 @@ func TestReceive(t *testing.T) {
 	receiving, stop := context.WithCancel(ctx)
 	defer stop()
 	var got []string
-	equal(t, client.Receive(receiving, "receivers", func(_ context.Context, result *lts.Result) error {
+	equal(t, client.ReceiveResults(receiving, "receivers", func(_ context.Context, result lts.RunResult) error {
 		if got = append(got, result.Message); len(got) == 1 {
 			panic("not now")
 		}
@@ -344,7 +345,7 @@ func TestApply(t *testing.T) {
 	a := lts.Define[int]("apply-a", "job").Schedule("a", 1, lts.Cron("0 3 * * *", "Europe/Berlin"))
 	b := lts.Define[int]("apply-b", "job").Schedule("b", 1, lts.Every(time.Hour))
 	apply := func(revision int64, schedules ...lts.Schedule) string {
-		applied, changes := must(client.Apply(ctx, "shop", revision, schedules...)), []string{}
+		applied, changes := must(client.ApplySchedules(ctx, lts.ApplyOptions{Owner: "shop", Revision: revision}, schedules...)), []string{}
 		for _, each := range applied.Changes {
 			changes = append(changes, each.Name+strings.TrimPrefix(each.Outcome.String(), "DEFINITION_OUTCOME"))
 		}

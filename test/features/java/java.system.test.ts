@@ -40,8 +40,6 @@ const library: Library = {
     'submit',
     'slots',
     'grace',
-    'older-server',
-    'older-server-waits',
     'abandons',
     'names',
     'submit-many',
@@ -184,7 +182,6 @@ it('has typed jobs, mappers, hooks, traces, batches, namespaces and a context fo
     `trace 00-${'a'.repeat(32)}-${'b'.repeat(16)}-01`,
     'same-type SUBMIT_OUTCOME_DUPLICATE_IGNORED',
     'other-type INVALID_ARGUMENT',
-    // As 0.23.0 writes it.
     'former {"total":1.10,"at":"2026-01-31T10:00+01:00","note":"<","none":null,"bytes":[1]}',
     'unwritable IllegalArgumentException',
     'codec w[outer, [inner, [w1]]]',

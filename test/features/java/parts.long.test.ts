@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { NewJob } from '../../../services/job-client/index.js';
 import { packageRoot } from '../../../shared/package-root.js';
 import { eventually } from '../../kit/eventually.js';
-import { olderRelease, Server } from '../../harness/libraries/conformance/server.js';
+import { Server } from '../../harness/libraries/conformance/server.js';
 import { buildTimeoutMs, compileJava, javaWith } from '../../harness/libraries/jars.js';
 import { Program } from '../../harness/libraries/programs.js';
 
@@ -18,9 +18,9 @@ beforeAll(async () => {
 }, buildTimeoutMs);
 afterAll(() => server.close());
 
-function worker(group: string, slots: number, { addresses }: Server = server): Program {
+function worker(group: string, slots: number): Program {
   const [command, ...flags] = javaWith(classes);
-  return new Program(command, [...flags, 'FanOut', addresses.grpc, group, String(slots), server.folder]);
+  return new Program(command, [...flags, 'FanOut', server.addresses.grpc, group, String(slots), server.folder]);
 }
 
 function mapJob(group: string, plan: object, fields: Partial<NewJob> = {}): NewJob {
@@ -144,14 +144,4 @@ it('a run gets a message once for each id', async () => {
   await server.client.run({ node_group: 'sender', task_id: 'send', type: 'send', payload: instance_id });
   const messages = await server.client.messages.unread({ instance_id });
   expect(messages.map(({ value }) => value)).toEqual(['{"number":1,"gate":"a"}', 'plain']);
-});
-
-it('an older server gets no part', { timeout: 900_000 }, async () => {
-  olderRelease();
-  const older = new Server('older');
-  onTestFinished(() => older.close());
-  await older.start();
-  const only = worker('older', 2, older);
-  await expect(older.client.run(mapJob('older', { count: 2 }))).rejects.toThrow('0.25.0 or newer');
-  expect(numbers('begin', only)).toEqual([]);
 });

@@ -22,7 +22,5 @@ describeConformance({
     'waits',
     'slots',
     'grace',
-    'older-server',
-    'older-server-waits',
   ],
 });

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { packageRoot } from '../../../shared/package-root.js';
-import { olderRelease, Server } from '../../harness/libraries/conformance/server.js';
+import { Server } from '../../harness/libraries/conformance/server.js';
 import { Suite } from '../../harness/one-process/suite.js';
 import { ltsLauncher } from '../../kit/lts-launcher.js';
 import { startPostgres } from '../../kit/postgres.js';
@@ -386,38 +386,3 @@ print(*sorted(ran))`;
     'AsyncConnection AsyncSession Connection Connection Session scoped_session',
   ]);
 });
-
-it('on an older server, typed jobs refuse keep_edits, and have a status', async () => {
-  olderRelease();
-  const server = new Server('older');
-  onTestFinished(() => server.close());
-  await server.start();
-  const code = `
-from light_task_scheduler import App, Client, LtsError
-app = App(Client('http://${server.addresses.json}'), 'older')
-note = app.job('note')(lambda: None)
-note.using(every='1h').schedule()
-try: app.apply('python', 1, keep_edits=True)
-except LtsError as error: print(error)
-print(app.schedules.get('note'), note.run(app.client.submit(node_group='older')['instance_id']).status().state)`;
-  expect(await start(['-c', code]).result()).toMatch(/^UNSUPPORTED: keep_edits needs .*\nNone READY\n$/);
-}, 900_000);
-
-it('on an older server, a durable job fails before any effect, and other jobs of its worker run', async () => {
-  olderRelease();
-  const server = new Server('older');
-  onTestFinished(() => server.close());
-  await server.start();
-  const code = `
-import logging, threading
-from light_task_scheduler import App, Client, JobFailed
-logging.disable()
-app = App(Client('http://${server.addresses.json}'), 'older')
-app.job('order', durable=True)(lambda: print('effect'))
-app.job('note')(lambda: 7)
-threading.Thread(target=app.worker().run, daemon=True).start()
-try: app.client.run(node_group='older', type='order')
-except JobFailed as error: print(error.message.splitlines()[0])
-print(app.client.run(node_group='older', type='note')['message'])`;
-  expect(await start(['-c', code]).result()).toMatch(/^RuntimeError: durable jobs need .* 0\.25\.0 or newer\n7\n$/);
-}, 900_000);

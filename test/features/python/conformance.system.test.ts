@@ -25,7 +25,6 @@ const abilities: Ability[] = [
   'json-jobs',
   'slots',
   'grace',
-  'older-server',
   'waits',
   'durable',
 ];

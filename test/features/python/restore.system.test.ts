@@ -41,7 +41,7 @@ def run(task):
     if style == 'adds-afterwards': add(1)
     if style == 'adds': add(2)
     if style in ('saves', 'added-before'): task.save('added')
-    if style == 'waits': task.wait_for_parts()
+    if style == 'waits': task.run_parts('none', [])
 worker.run()`;
 
 it('a restore interrupts just the attempts whose parts it has lost, and no part is missing', async () => {

@@ -267,9 +267,8 @@ it('a runner gets no truncated result of a step or part unasked', async () => {
     expect(
       await run('cut', `(lambda x: ${read})(task.inputs)`, { inputs: { a: '1 (of 70000 bytes)… [truncated]' } }),
     ).toMatch(/^FAILED.*step a/);
-  const results = `task.add_parts([dict(name='a', payload='"x" * 70_000')]) and task.wait_for_parts().results`;
-  expect(await run('cut', `${results}()[0].name`)).toBe('SUCCEEDED: a');
-  expect(await suite.lts('job', 'logs', '--task-id', `t${runs - 1}`, '--group', 'cut')).toMatch(/part a .*truncated/);
+  const results = `task.run_parts('all', [dict(name='a', payload='"x" * 70_000')]).results`;
+  expect(await run('cut', `${results}()`)).toMatch(/^FAILED.*part a .*truncated/);
   expect(await run('cut', `${results}(allow_truncated=True)[0].truncated`)).toBe('SUCCEEDED: true');
 });
 
@@ -304,164 +303,17 @@ def pay(task):
     expect(stateOf(await again(third.instance_id, true))).toBe('SUCCEEDED');
   });
 
-  it('the code after a wait does not run in a retry that has left out a half-done part of that wait', async () => {
+  it('a run with the replay mark of 0.25.0 fails before its runner begins, and keeps its checkpoint', async () => {
     const code = `
-closes = []
-def bill(task):
-    task.add_parts([dict(name='a', payload='1')])
-    task.wait_for_parts()
-    task.add_parts([] if task.job.get('repeats') else [dict(name='b', payload='pay(task)')])
-    closes.append('prepared')
-    assert task.wait_for_parts().failed == 0
-    closes.append('closed')
-def pay(task):
-    return task.checkpoint or (task.save('charged'), 1 / 0)`;
-    start('closes', 'threads=2', code);
-    const { instance_id } = await suite.run('closes', { node_group: 'closes', payload: 'bill(task)' });
-    const { jobs } = await suite.client.retry({ instance_id, node_group: 'closes', only_failed: true });
-    expect((await suite.ended(jobs[0]?.new_instance_id ?? '')).message).toContain('partly done');
-    expect(await run('closes', `' '.join(closes)`)).toBe('SUCCEEDED: prepared prepared');
-  });
-
-  it.each([
-    ['replays', `['a']`, 'a, a charge-a'],
-    ['goes on elsewhere', `['a'] if task.attempt == 1 else []`, 'a charge-a, a charge-a'],
-  ])('the waits of a second attempt that %s get the parts that it expects', async (name, open, seen) => {
-    const code = `
-def bill(task):
-    names = lambda: ' '.join(each.name for each in task.wait_for_parts().results())
-    task.add_parts([dict(name=name, payload='1') for name in (${open})])
-    first = names()
-    task.add_parts([dict(name='charge-a', payload='1')])
-    second = names()
-    assert task.attempt > 1
-    return first + ', ' + second`;
-    const group = name.replaceAll(' ', '-');
-    start(group, 'threads=2', code);
-    expect(await run(group, 'bill(task)', { max_retry_times: 1, retry_policy: { delay: 1 } })).toBe(
-      `SUCCEEDED: ${seen}`,
-    );
-    const log = await suite.lts('job', 'logs', '--task-id', `t${runs - 1}`, '--group', group);
-    expect(log.includes('select them by name')).toBe(name !== 'replays');
-  });
-
-  it.each([
-    ['reports', 'task.save("added")', `[dict(name='report', type='mail')]`, /^FAILED.*skipped a wait/],
-    ['adds nothing', 'task.save("added")', '[]', /^FAILED.*skipped a wait/],
-    [
-      'reads what it has saved',
-      'task.save("added")',
-      `task.save(first) or task.checkpoint[1:]`,
-      /^FAILED.*skipped a wait/,
-    ],
-    ['reads its checkpoint', 'None', `task.checkpoint and []`, /^SUCCEEDED: a b, a b$/],
-    ['reads it and charges', 'None', `task.checkpoint and [dict(name='c', payload='1')]`, /^FAILED.*own type/],
-    ['saves its stage', 'task.save(0)', `task.save(1) or [dict(name='b', payload='1')]`, /^SUCCEEDED: a b, a b$/],
-    ['completes a phase', 'None', `[dict(name='c', payload='2')]`, /^SUCCEEDED: a b, a b c$/],
-    ['has resumed', 'task.checkpoint', '[]', /^SUCCEEDED: a b, a b$/],
-    [
-      'has resumed and charges all',
-      'task.checkpoint',
-      `[dict(name='x' + name) for name in first]`,
-      /^FAILED.*own type/,
-    ],
-  ])('a second attempt that %s after its first wait has no wrong success', async (name, begin, parts, ending) => {
-    const code = `
-def bill(task):
-    read = lambda: [each.name for each in task.wait_for_parts().results()]
-    ${begin}
-    task.add_parts([dict(name='a', payload='1')])
-    first = read()
-    task.add_parts([dict(name='b', payload='1')] if task.attempt == 1 else ${parts})
-    task.save('added')
-    second = read()
-    assert task.attempt > 1
-    return ' '.join(first) + ', ' + ' '.join(second)`;
-    const group = name.replaceAll(' ', '-');
-    start(group, 'threads=2', code);
-    expect(await run(group, 'bill(task)', { max_retry_times: 1, retry_policy: { delay: 1 } })).toMatch(ending);
-  });
-
-  const skipped = /^FAILED.*skipped a wait/;
-  it.each([
-    ['returns', 'None', 'None', 'return count', skipped],
-    ['saves first', 'None', 'None', 'task.save(count)', skipped],
-    ['adds a total', 'None', 'None', `task.add_parts([dict(name='total', type='mail')])`, skipped],
-    ['reads its checkpoint late', 'None', 'task.save(7)', 'return task.checkpoint and count', /^SUCCEEDED: 2$/],
-    ['saves over its checkpoint', 'None', 'task.save(7)', 'task.save(count)', /^SUCCEEDED: 2$/],
-    ['saves twice', 'task.save(7)', 'None', 'task.save(count)', skipped],
-  ])('a second attempt that skips its first wait and %s has no wrong count', async (name, begin, mid, rest, ending) => {
-    const code = `
-def bill(task):
-    if task.attempt > 2:
-        return task.checkpoint
-    ${begin}
-    task.add_parts([dict(name='a', payload='1')])
-    if task.attempt == 1:
-        task.wait_for_parts()
-        task.add_parts([dict(name='b', payload='1')])
-        ${mid}
-    count = len(task.wait_for_parts().results())
-    assert task.attempt > 1
-    ${rest}
-    raise RuntimeError('the database is down')`;
-    const group = name.replaceAll(' ', '-');
-    start(group, 'threads=2', code);
-    expect(await run(group, 'bill(task)', { max_retry_times: 2, retry_policy: { delay: 1 } })).toMatch(ending);
-  });
-
-  it.each([
-    ['returns', 'return', skipped],
-    ['adds a total', `return task.add_parts([dict(name='total', payload='1')])`, skipped],
-    ['saves', 'task.save(1); assert task.attempt > 3; return', skipped],
-    ['replays', 'assert task.checkpoint is None', /^SUCCEEDED: 1$/],
-    ['replays and fails', `if task.attempt > 3: return 'early'`, /^SUCCEEDED: early$/],
-  ])('an attempt that %s after an unconfirmed replay has no wrong success', async (name, begin, ending) => {
-    const code = `
-def bill(task):
-    if task.attempt > 2:
-        ${begin}
-    task.add_parts([dict(name='a', payload='1')])
-    count = len(task.wait_for_parts().results())
-    if task.attempt == 2:
-        os.kill(os.getpid(), signal.SIGKILL)
-    task.add_parts([dict(name=name, payload='1') for name in ('b' if task.attempt == 1 else 'cb')])
-    assert task.attempt > ${name.endsWith('fails') ? 3 : 1}
-    return count`;
-    const group = `third-${name.replaceAll(' ', '-')}`;
-    start(group, 'processes=2', code);
-    expect(await run(group, 'bill(task)', { max_retry_times: 3, retry_policy: { delay: 1 } })).toMatch(ending);
-  });
-
-  it.each([
-    ['names', `'a'`, 'each.name'],
-    ['numbers', `'ab'`, 'at'],
-  ])('a second attempt that skips its first parts does not charge its charges by %s', async (group, first, name) => {
-    const code = `
-worker.runner('pay')(lambda task: 1)
-def bill(task):
-    task.add_parts(dict(name=name, payload='1') for name in ${first} if task.attempt == 1)
-    usage = task.wait_for_parts().results()
-    task.add_parts([dict(name=f'charge-{${name}}', type='pay') for at, each in enumerate(usage)])
-    assert task.attempt > 1`;
-    start(group, 'threads=2', code);
-    const retries = { max_retry_times: 1, retry_policy: { delay: 1 } };
-    expect(await run(group, 'bill(task)', retries)).toMatch(/^FAILED.*own type/);
-  });
-
-  it('a second attempt that skips its first wait does not pass over a failed part', async () => {
-    const code = `
-def bill(task):
-    task.add_parts([dict(name='a', payload='1')])
-    if task.attempt == 1:
-        task.wait_for_parts()
-        task.add_parts([dict(name='b', payload='1 / 0')])
-    failed = task.wait_for_parts().failed
-    assert task.attempt > 1
-    return failed or 'receipts sent'`;
-    start('passes', 'threads=2', code);
-    const retries = { max_retry_times: 1, retry_policy: { delay: 1 } };
-    expect(await run('passes', 'bill(task)', retries)).toMatch(/^FAILED.*skipped a wait/);
+def marks(task):
+    task._writer.text = '7\\nlts.replay 2'; task._writer.store(); say(f'began {task.attempt}')
+    raise Sleep(0.001)`;
+    const worker = start('marked', 'threads=1', code);
+    const ended = await suite.run('t', { node_group: 'marked', payload: 'marks(task)', max_retry_times: 3 });
+    expect([stateOf(ended), ended.attempt]).toEqual(['FAILED', 2]);
+    expect(ended.message).toMatch(/wait_for_parts.*worker of 0\.25\.0.*What you must do/);
+    expect(worker.output).not.toContain('began 2');
+    expect(await suite.lts('job', 'get', ended.instance_id, '-o', 'json')).toContain('lts.replay 2');
   });
 
   it('a backlog needs a bounded number of threads also if parts have the type of their run', async () => {

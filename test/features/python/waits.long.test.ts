@@ -2,10 +2,8 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { lts } from '../../kit/lts.js';
-import { olderRelease, Server } from '../../harness/libraries/conformance/server.js';
+import { Server } from '../../harness/libraries/conformance/server.js';
 import { type Program, python } from '../../harness/libraries/programs.js';
-
-olderRelease();
 
 /** `calls` has the method, the number of runs and the start of each call that a wait has made. */
 const head = (server: Server, group: string): string => `
@@ -32,12 +30,12 @@ def fails(call):
 def wait_in_background(run): threading.Thread(target=run.result, daemon=True).start(); until(lambda: calls)
 `;
 
-describe.each(['plain', 'older'] as const)('the waits of Python, on the %s server', (kind) => {
-  const server = new Server(kind);
+describe('the waits of Python', () => {
+  const server = new Server();
   beforeAll(() => server.start());
   afterAll(() => server.close());
   const start = (group: string, code: string): Program => python('-c', head(server, group) + code);
-  // Release 0.22.0 does not know the guards that typed jobs send.
+  // This submit also takes a payload that does not fit.
   const submit = `
 def submit(number, **fields):
     reply = client.submit(node_group=app.group, type='same', payload_json=dict(number=number), **fields)
@@ -45,7 +43,7 @@ def submit(number, **fields):
 
   it('share one thread and one connection, with timeouts and cancels among them', async () => {
     const code = `${submit}
-runs = [submit(number) for number in range(${kind === 'plain' ? 2_100 : 200})]
+runs = [submit(number) for number in range(2100)]
 async def main():
     before = threading.active_count(), len(os.listdir('/dev/fd'))
     waits = [asyncio.create_task(run.aresult()) for run in runs]
@@ -79,7 +77,7 @@ print(submit(9).result())`;
     );
   });
 
-  it.runIf(kind === 'plain')('make one long poll, which a new wait interrupts and the last cancel ends', async () => {
+  it('make one long poll, which a new wait interrupts and the last cancel ends', async () => {
     const code = `
 ended = same.submit(7)
 ended.cancel()

@@ -8,7 +8,7 @@ from typing import Callable
 
 from .._awaiting import resolve
 from .._client import Client
-from .._errors import LtsError
+from .._errors import LtsError, ends_polling
 from .._link import Link
 from .._logs import logger
 from .._signals import on_signals
@@ -61,7 +61,7 @@ class Receiver:
             except LtsError as error:
                 if self._stop.is_set():
                     return {}
-                if not error.is_transient:
+                if ends_polling(error):
                     logger.error("the receiver of group %s has ended: %s", self._group, error)
                     raise
                 logger.warning("a call has failed and will be repeated: %s", error)

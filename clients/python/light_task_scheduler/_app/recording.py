@@ -53,7 +53,7 @@ class RecordingClient(Client):
             raise RuntimeError(f"app.testing() only records jobs, and has no server for {method}")
         if "poll" in request:
             time.sleep(0.05)
-        return {"knows_keep_edits": True} if method == "ScheduleService/ListAppliedGroups" else {}
+        return {}
 
     @contextlib.contextmanager
     def replacing(self, client: Client) -> Iterator[None]:

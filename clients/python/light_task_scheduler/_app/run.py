@@ -41,13 +41,7 @@ class Run(Generic[Result]):
 
     def status(self) -> RunStatus:
         """Returns the state and the progress, without waiting."""
-        try:
-            return run_status(self._read(with_parts=True))
-        except LtsError as error:
-            # Gateways before 0.25.0 refuse the field.
-            if error.reason != "INVALID_ARGUMENT":
-                raise
-            return run_status(self._read())
+        return run_status(self._read(with_parts=True))
 
     async def astatus(self) -> RunStatus:
         return await off_loop(self.status)

@@ -20,10 +20,7 @@ def apply_schedules(client: Client, owner: str, revision: int, schedules: list[J
     result: Json = {"changes": [], "superseded": False}
 
     def list_groups() -> set[str]:
-        reply = client.call("ScheduleService/ListAppliedGroups", {"owner": owner})
-        if keep_edits and not reply.get("knows_keep_edits"):
-            raise LtsError("UNSUPPORTED", "keep_edits needs JobTrackers and gateways of 0.25.0 or newer; update them")
-        groups = reply.get("groups", ())
+        groups = client.call("ScheduleService/ListAppliedGroups", {"owner": owner}).get("groups", ())
         result["superseded"] |= any(int(each.get("revision", 0)) > revision for each in groups)
         return {each["node_group"] for each in groups}
 

@@ -79,7 +79,6 @@ class JobResult(Dict[str, Any]):
     def __init__(self, fields: Json) -> None:
         super().__init__({"message": "", **fields})
         self.instance_id: str = self["instance_id"]
-        #: The type of the job. Servers before 0.25.0 leave it empty.
         self.type: str = self.get("type", "")
         self.task_id: str = self.get("task_id", "")
         self.state = _state_in(self)

@@ -292,8 +292,6 @@ class Journal:
                 reply = self._client.call(f"TaskService/{method}", {**self._attempt, **request}, retry_for=CALL_TIMEOUT)
                 break
             except LtsError as error:
-                if error.reason in ("UNSUPPORTED", "OLDER_TRACKER"):
-                    self.fail(RuntimeError("durable jobs need JobTrackers and gateways of 0.25.0 or newer"))
                 if not error.is_transient or error.status == 413:
                     self.fail(error)
             except Exception as error:

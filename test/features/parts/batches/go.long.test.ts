@@ -8,7 +8,7 @@ import { Site } from '../../../harness/programs/site.js';
 import { eventually } from '../../../kit/eventually.js';
 import { go } from '../../../kit/go.js';
 import { lts } from '../../../kit/lts.js';
-import { expectColumn, faults, type Subject } from '../waits/table.js';
+import { expectColumn, faults, type Subject } from './table.js';
 import { rows as all } from './rows.js';
 
 const { replaysAll, givesOpen, marksAsTaken, savesCursor, sleeps, stampsPayloads } = all;

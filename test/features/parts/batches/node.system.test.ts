@@ -1,5 +1,5 @@
 import { it } from 'vitest';
-import { expectColumn, faults, nodeWorker } from '../waits/table.js';
+import { expectColumn, faults, nodeWorker } from './table.js';
 import { rows } from './rows.js';
 
 it.each(faults)('the styles of runParts in Node.js, with the fault: %s', (fault) =>

@@ -1,7 +1,7 @@
 import pg from 'pg';
 import { afterAll, beforeAll, it } from 'vitest';
 import { type Postgres, startPostgres } from '../../../kit/postgres.js';
-import { expectColumn, faults, nodeWorker } from '../waits/table.js';
+import { expectColumn, faults, nodeWorker } from './table.js';
 import { rows } from './rows.js';
 
 let postgres: Postgres;

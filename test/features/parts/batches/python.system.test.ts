@@ -1,8 +1,8 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { packageRoot } from '../../../../shared/package-root.js';
 import { Site } from '../../../harness/programs/site.js';
-import { pythonWorker } from '../waits/python-worker.js';
-import { expectColumn, faults } from '../waits/table.js';
+import { pythonWorker } from './python-worker.js';
+import { expectColumn, faults } from './table.js';
 import { rows as all } from './rows.js';
 
 const { durable: _durable, ...rows } = all;

@@ -1,21 +1,20 @@
-/** The styles of `runParts`, for the harness of `waits/table.ts`. Each is right under every fault, without a warning. */
-import type { Row } from '../waits/table.js';
+/** The styles of `runParts`, for the harness of `table.ts`. Each is right under every fault, without a warning. */
+import type { Row } from './table.js';
 
-const right = (...more: string[]): Row => ({ verdicts: '....', more, warning: false });
-const total = right('total 3');
-const receipts = right('receipt ann', 'receipt bob', 'receipt cy');
+const total = ['total 3'];
+const receipts = ['receipt ann', 'receipt bob', 'receipt cy'];
 
 export const rows = {
-  replaysAll: right(),
+  replaysAll: [],
   givesOpen: total,
   marksAsTaken: total,
   skipsPhase: receipts,
   savesAndSums: total,
-  savesCursor: right(),
+  savesCursor: [],
   sleeps: receipts,
   branches: total,
   partsOfParts: total,
   durable: total,
-  stampsPayloads: right(),
+  stampsPayloads: [],
   movesToBatches: total,
 } satisfies Record<string, Row>;

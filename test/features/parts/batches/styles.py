@@ -5,11 +5,62 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from light_task_scheduler import DoNotRetry, Sleep
+from light_task_scheduler import Client, DoNotRetry, Sleep, Worker
 
-sys.dont_write_bytecode = True
-sys.path.append(str(Path(__file__).parents[1]))
-from waits.styles import book, charges, customers, folder, meters, numbered, parts, serve  # noqa: E402
+worker = Worker(Client(sys.argv[1]), "shop", threads=64, grace=0.1, lease=15)
+folder = Path(sys.argv[2])
+customers = [(name, name) for name in ("ann", "bob", "cy")]
+
+
+def parts(kind, items):
+    return [dict(name=f"{kind}-{name}", type=kind, payload=result) for name, result in items]
+
+
+def charges(items):
+    return parts("charge", items)
+
+
+def numbered(items):
+    return charges(enumerate(result for _, result in items))
+
+
+meters = parts("meter", customers)
+
+
+class Billing:
+    def __init__(self, task):
+        self.task, self.name = task, task.job.get("root_run", task.job)["task_id"]
+
+    def flag(self, name):
+        return folder / f"{self.name}.{name}"
+
+    def record(self, effect):
+        with open(folder / self.name, "a") as file:
+            file.write(f"{effect}\n")
+
+    def unpaid(self, items):
+        return [item for item in items if not self.flag(f"charge-{item[0]}").exists()]
+
+    def total(self, items):
+        self.record(f"total {len(items)}")
+
+
+def book(run):
+    customer = run.task.text().split()[0]
+    if customer == "bob" and not (folder / "bank.open").exists():
+        if (folder / "bank.declines").exists():
+            raise DoNotRetry("declined")
+        run.flag("charging").touch()
+        run.task.sleep(3_600)
+    run.record(f"{run.task.job['type']} {customer}")
+    run.flag(run.task.job["task_id"]).touch()
+    return f"{customer} 4711"
+
+
+def serve(styles):
+    for job_type, style in styles.items():
+        worker.runner(job_type)(lambda task, style=style: style(Billing(task)))
+    worker.run()
 
 
 def batch(run, name, given):
@@ -72,7 +123,14 @@ def branches(run):
 
 
 def moves_to_batches(run):
-    return saves_and_sums(run) if (folder / "bank.open").exists() else run.wait(numbered(run.read_and_save()))
+    if (folder / "bank.open").exists():
+        return saves_and_sums(run)
+    run.task.add_parts(meters + numbered(customers))
+    run.task.save("measured")
+    run.flag("waiting").touch()
+    # A runner that has returned would not be called again.
+    while not (folder / "bank.declines").exists():
+        run.task.sleep(0.1)
 
 
 def reads_truncated(run):

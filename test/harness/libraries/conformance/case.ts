@@ -26,10 +26,6 @@ export type Ability =
   | 'slots'
   /** Stops its runners after the grace time, and gives their jobs back. */
   | 'grace'
-  /** Works with servers that lack ExchangeTasks. */
-  | 'older-server'
-  /** Its action `waits` works with such a server too. Python's does not, because its typed jobs need 0.23.0. */
-  | 'older-server-waits'
   /** Frees the slot of a runner that ignores a stop. */
   | 'abandons'
   /** Kills such a runner, with its child processes. */

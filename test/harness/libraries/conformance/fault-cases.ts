@@ -205,11 +205,11 @@ export const faultCases: readonly Case[] = [
       await finish(stage, 'kept');
     },
   },
-  ...(['tls', 'older'] as const).map((server): Case => ({
-    name: `jobs end and are cancelled ${server === 'tls' ? 'with TLS and a token' : 'on an older server'}`,
-    needs: [server === 'tls' ? 'tls' : 'older-server'],
+  {
+    name: 'jobs end and are cancelled with TLS and a token',
+    needs: ['tls'],
     isLong: true,
-    setup: { server },
+    setup: { server: 'tls' },
     play: cancelRunning,
-  })),
+  },
 ];

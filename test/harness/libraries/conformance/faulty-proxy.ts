@@ -4,6 +4,7 @@ import http2 from 'node:http2';
 import type { AddressInfo, Server, Socket } from 'node:net';
 import type { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
+import { status } from '@grpc/grpc-js';
 import { unaryMethods } from '../../../../shared/json-api/methods.js';
 
 /** `drop` passes calls on and loses their replies, `hang` never answers, and a number is the proxy's own status. */
@@ -19,10 +20,13 @@ interface Call {
 }
 
 const page = '<html>an error of the proxy</html>';
+const checkPath = '/lts.v1.ProtocolService/CheckProtocol';
 
 /** A reverse proxy for JSON over HTTP/1 or gRPC over h2c. Its unary calls fail on demand. */
 export class FaultyProxy {
   fault: Fault | undefined;
+  /** Whether it answers the check of the protocol as a server that lacks it. All other calls pass. */
+  isOlder = false;
   /** Larger requests get a 413. The default is that of nginx. */
   maxBodyBytes = 1024 * 1024;
   /** Number of calls that have met a fault. */
@@ -68,6 +72,8 @@ export class FaultyProxy {
   #jsonServer(target: string): Server {
     return http.createServer({ keepAliveTimeout: 600_000 }, (request, response) => {
       this.#countUntilClose(response);
+      if (this.isOlder && request.url === checkPath)
+        return void response.writeHead(501, { 'lts-reason': 'UNSUPPORTED' }).end('{}');
       void this.#serve({
         body: request,
         refuse: (status) => response.writeHead(status, { 'content-type': 'text/html' }).end(page),
@@ -89,6 +95,11 @@ export class FaultyProxy {
     this.#open.add(upstream);
     return http2.createServer().on('stream', (stream: http2.ServerHttp2Stream, headers) => {
       this.#countUntilClose(stream);
+      if (this.isOlder && headers[':path'] === checkPath) {
+        const unimplemented = { 'content-type': 'application/grpc', 'grpc-status': status.UNIMPLEMENTED };
+        stream.on('error', () => undefined).resume();
+        return stream.respond(unimplemented, { endStream: true });
+      }
       if (!unaryMethods.has(headers[':path'] ?? '')) return relayStream(stream, upstream.request(headers));
       const abort = (): void => void stream.destroy(new Error('dropped'));
       void this.#serve({

@@ -134,7 +134,9 @@ func obey(ctx context.Context, job *lts.Job[action]) (string, error) {
 		check(job.Save(text))
 		return "", lts.Sleep(time.Millisecond)
 	case "input":
-		return job.Input(text)
+		var input string
+		err := job.DecodeInput(text, &input)
+		return input, err
 	case "cut":
 		return cutText, nil
 	case "signals":
@@ -186,9 +188,9 @@ func submitNames(ctx context.Context, names []string) (report []string) {
 		idle = append(idle, submit(options.Group+"-idle", name, lts.TaskID(name)))
 	}
 	for at, run := range idle {
-		instance, err := client.Get(ctx, run)
+		status, err := client.Status(ctx, run)
 		check(err)
-		report = append(report, "found "+instance.Job.TaskId)
+		report = append(report, "found "+status.TaskID)
 		if at%2 == 0 {
 			_, err = client.Cancel(ctx, run)
 			check(err)

@@ -51,10 +51,11 @@ def log(task: Task, action: Any) -> str:
 
 
 def parts(task: Task, action: Any) -> str:
-    task.add_parts({"name": name, "type": "obey", "payload_json": each} for name, each in action["parts"].items())
-    if not action.get("wait"):
-        return "added"
-    return ",".join(sorted(f"{part.name}={part.result}" for part in task.wait_for_parts().results()))
+    given = [{"name": name, "type": "obey", "payload_json": each} for name, each in action["parts"].items()]
+    if action.get("wait"):
+        return ",".join(sorted(f"{part.name}={part.result}" for part in task.run_parts("all", given).results()))
+    task.add_parts(given)
+    return "added"
 
 
 def returning(text: str) -> dict[str, Any]:

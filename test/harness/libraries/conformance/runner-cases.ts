@@ -179,16 +179,4 @@ export const runnerCases: readonly Case[] = [
     needs: ['periods'],
     play: runPeriod,
   },
-  {
-    name: 'a worker gets periods after its older server was updated',
-    needs: ['periods', 'older-server'],
-    isLong: true,
-    setup: { server: 'older' },
-    play: async (stage) => {
-      expect(await stage.run('before', good)).toBe('SUCCEEDED: good');
-      await stage.server.kill();
-      await stage.server.launch('plain');
-      await runPeriod(stage);
-    },
-  },
 ];

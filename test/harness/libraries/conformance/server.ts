@@ -9,11 +9,14 @@ import { ServiceProcess } from '../../../kit/service-process.js';
 import { buildRelease } from '../../../upgrade/build-release.js';
 import { HostName } from './host-name.js';
 
-/** `older` is release 0.22.0. `patient` waits an hour for a silent worker, and `impatient` five seconds. */
+/**
+ * `older` is release 0.25.0, which lacks the check of the protocol.
+ * `patient` waits an hour for a silent worker, and `impatient` five seconds.
+ */
 export type ServerKind = 'plain' | 'tls' | 'older' | 'patient' | 'impatient';
 
 /** Returns the folder of that release. The first call blocks while it builds, so make it before any test runs. */
-export const olderRelease = (): string => buildRelease('f7e2bae0');
+export const olderRelease = (): string => buildRelease('3089d245');
 
 const freeAddress = async (): Promise<string> => `127.0.0.1:${await lastingPort()}`;
 

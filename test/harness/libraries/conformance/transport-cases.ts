@@ -1,4 +1,4 @@
-// Cases about a library's connections: many waits, a lost host name, an oversized request, and a clean stop.
+// Cases about a library's connections: many waits, a lost host name, an older server, an oversized request, and a clean stop.
 import { expect } from 'vitest';
 import { sized } from '../../../kit/sized.js';
 import type { Case } from './case.js';
@@ -43,6 +43,19 @@ async function loseHostName(stage: Stage): Promise<void> {
   expect(stage.count('start', 'outlasts')).toBe(1);
 }
 
+async function meetOlderServer(stage: Stage, upgrade: () => Promise<void>): Promise<void> {
+  const message = /the server at \S+ is older than this .*upgrade the JobTrackers, then the gateways/;
+  await stage.submitByProgram('refused', '"type":"echo"', { exitCode: 3 });
+  expect(stage.output).toMatch(/^refused OLDER_TRACKER: /m);
+  expect(stage.output).toMatch(message);
+  stage.output = '';
+  stage.startWorker();
+  await stage.until(() => message.test(stage.output));
+  await upgrade();
+  expect(await stage.run('after', { do: 'return', text: 'ok' })).toBe('SUCCEEDED: ok');
+  await expect(stage.get('refused')).rejects.toMatchObject({ reason: 'INSTANCE_NOT_FOUND' });
+}
+
 async function stopCleanly(stage: Stage): Promise<void> {
   const isListedAs = async (states: string): Promise<boolean> => {
     const nodes = JSON.parse(await stage.server.lts('node', 'list', '-o', 'json')) as ListedNode[];
@@ -81,18 +94,39 @@ export const transportCases: readonly Case[] = [
     setup: { hasProxy: true, usesGateway: true },
     play: waitBesideWorker,
   },
-  ...(['restart', 'older'] as const).map((kind): Case => ({
-    name: `many waits end ${kind === 'older' ? 'on an older server' : 'after a restart of the server'}`,
-    needs: [kind === 'older' ? 'older-server-waits' : 'waits'],
+  {
+    name: 'many waits end after a restart of the server',
+    needs: ['waits'],
     isLong: true,
-    setup: { server: kind === 'older' ? 'older' : 'patient', lease: 600_000 },
+    setup: { server: 'patient', lease: 600_000 },
     play: async (stage) => {
       await stage.begin('waiter', { do: 'waits', count: 300 });
       await stage.ticks('waiter', ticksPerSecond);
-      if (kind === 'restart') await stage.server.kill().then(() => stage.server.launch());
+      await stage.server.kill().then(() => stage.server.launch());
       await endWaits(stage, 300);
     },
-  })),
+  },
+  {
+    name: 'an older server carries out no call, and a worker begins after its upgrade',
+    needs: ['submit'],
+    setup: { hasProxy: true, usesGateway: true, startsWorkerLater: true },
+    play: async (stage) => {
+      stage.proxy.isOlder = true;
+      await stage.submit('waiting', { do: 'return', text: 'ok' });
+      await meetOlderServer(stage, async () => {
+        expect(await stage.get('waiting')).toMatchObject({ attempt: 0 });
+        stage.proxy.isOlder = false;
+      });
+      expect(await stage.ended('waiting')).toBe('SUCCEEDED: ok');
+    },
+  },
+  {
+    name: 'a gateway of 0.25.0 carries out no call, and a worker begins after its upgrade',
+    needs: ['submit'],
+    isLong: true,
+    setup: { server: 'older', usesGateway: true, startsWorkerLater: true },
+    play: (stage) => meetOlderServer(stage, () => stage.server.kill().then(() => stage.server.launch('plain'))),
+  },
   {
     name: 'a worker that stops is listed as draining, takes no further job, and is not listed after its exit',
     setup: { server: 'patient' },

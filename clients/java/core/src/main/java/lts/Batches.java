@@ -54,7 +54,6 @@ final class Batches {
       throw new DoNotRetry("a shard, or a part that is not made by a job type, cannot wait for parts");
     if (Commits.pending().isPresent())
       warn.accept("runParts waits inside a transaction: the parts do not see its changes, and may lack the connection that it holds");
-    calls.requireSupport();
     var batch = new Batch(name, size, maxParallel);
     try {
       batch.give(parts);

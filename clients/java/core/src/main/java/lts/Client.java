@@ -274,7 +274,7 @@ public final class Client implements AutoCloseable {
     long tryMs = timeoutMs / Math.min(2, gateways.addresses.size());
     for (int failures = 1; ; failures++) {
       try {
-        return namespace.requireOwn(Gateways.await(gateways.send(method, request, Math.min(tryMs, until - Time.now()))));
+        return namespace.requireOwn(gateways.call(method, request, Math.min(tryMs, until - Time.now())));
       } catch (InterruptedException error) {
         throw interrupted(error);
       } catch (LtsException error) {

@@ -113,7 +113,7 @@ final class EndStream {
   private void serve() throws InterruptedException {
     var over = new CompletableFuture<WatchEndsResponse>();
     long openedAt = Time.now();
-    ClientCall<WatchEndsRequest, WatchEndsResponse> call = gateways.open(AdminServiceGrpc.getWatchEndsMethod(), null, this::take, over);
+    ClientCall<WatchEndsRequest, WatchEndsResponse> call = gateways.open(AdminServiceGrpc.getWatchEndsMethod(), this::take, over);
     try {
       call.sendMessage(PROBE);
       while (!over.isDone() && !isIdle() && !isSilent(openedAt)) {

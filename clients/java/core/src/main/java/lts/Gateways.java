@@ -22,10 +22,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import lts.proto.GetInstanceRequest;
+import lts.proto.ProtocolServiceGrpc;
 
 /** The connections to the gateways. Calls go to one of them until it fails. */
 final class Gateways {
   private static final Metadata.Key<String> TOKEN = Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+  /** Timeout of the check of the protocol before a stream. */
+  private static final long CHECK_MS = 10_000;
 
   final List<String> addresses;
   /** Names of the latest jobs that went to a FailStore or to lts_submit, by their ids. With a request id, that id is provisional. */
@@ -39,17 +42,20 @@ final class Gateways {
   private final List<ManagedChannel> channels;
   private final Access access;
   private final AtomicInteger current = new AtomicInteger();
+  /** Indexes of the gateways that know the protocol of this library. */
+  private final Set<Integer> checked;
   private Waits waits;
   /** The error of a call after the close. */
   volatile String closedReason = "the client is closed";
 
   Gateways(String addresses, Access access) {
-    this(Stream.of(addresses.strip().split("\\s*,\\s*", -1)).map(access::checked).toList(), access, 0);
+    this(Stream.of(addresses.strip().split("\\s*,\\s*", -1)).map(access::checked).toList(), access, 0, ConcurrentHashMap.newKeySet());
   }
 
-  private Gateways(List<String> addresses, Access access, int first) {
+  private Gateways(List<String> addresses, Access access, int first, Set<Integer> checked) {
     this.addresses = addresses;
     this.access = access;
+    this.checked = checked;
     current.set(first);
     channels = addresses.stream().map(access::open).toList();
   }
@@ -57,22 +63,47 @@ final class Gateways {
   /** Opens the connections of the waits at their first use. */
   synchronized Waits waits() {
     if (channels.get(0).isShutdown()) throw new IllegalStateException(closedReason);
-    if (waits == null) waits = new Waits(new Gateways(addresses, access, current.get()));
+    if (waits == null) waits = new Waits(new Gateways(addresses, access, current.get(), checked));
     return waits;
   }
 
-  /** Begins one try of a call. */
-  <Q, R> CompletableFuture<R> send(MethodDescriptor<Q, R> method, Q request, long timeoutMs) {
-    var result = new CompletableFuture<R>();
-    var call = open(method, Deadline.after(timeoutMs, TimeUnit.MILLISECONDS), reply -> {}, result);
-    call.sendMessage(request);
-    call.halfClose();
-    return result;
+  /** Makes one try of a call. */
+  <Q, R> R call(MethodDescriptor<Q, R> method, Q request, long timeoutMs) throws InterruptedException {
+    var deadline = Deadline.after(timeoutMs, TimeUnit.MILLISECONDS);
+    return unary(checkedGateway(deadline), method, request, deadline);
   }
 
-  /** Opens a call, without a deadline if that is null. At its end, {@code result} gets the last reply or the error. */
-  <Q, R> ClientCall<Q, R> open(MethodDescriptor<Q, R> method, Deadline deadline, Consumer<R> onReply, CompletableFuture<R> result) {
+  /** Opens a stream. At its end, {@code result} gets the last reply or the error. */
+  <Q, R> ClientCall<Q, R> open(MethodDescriptor<Q, R> method, Consumer<R> onReply, CompletableFuture<R> result)
+      throws InterruptedException {
+    return start(checkedGateway(Deadline.after(CHECK_MS, TimeUnit.MILLISECONDS)), method, null, onReply, result);
+  }
+
+  /** Returns the index of the current gateway, once that has passed the check of the protocol. So an older one carries out no call. */
+  private int checkedGateway(Deadline deadline) throws InterruptedException {
     int index = current.get();
+    if (checked.contains(index)) return index;
+    try {
+      unary(index, ProtocolServiceGrpc.getCheckProtocolMethod(), Protocol.CHECK, deadline);
+    } catch (LtsException error) {
+      if (!Protocol.isOlderServer(error)) throw error;
+      // The error is transient only if another gateway can take the call.
+      throw Protocol.olderServer(addresses.get(index), !checked.isEmpty());
+    }
+    checked.add(index);
+    return index;
+  }
+
+  private <Q, R> R unary(int index, MethodDescriptor<Q, R> method, Q request, Deadline deadline) throws InterruptedException {
+    var result = new CompletableFuture<R>();
+    var call = start(index, method, deadline, reply -> {}, result);
+    call.sendMessage(request);
+    call.halfClose();
+    return await(result);
+  }
+
+  private <Q, R> ClientCall<Q, R> start(int index, MethodDescriptor<Q, R> method, Deadline deadline, Consumer<R> onReply,
+      CompletableFuture<R> result) {
     var channel = channels.get(index);
     if (channel.isShutdown()) throw new IllegalStateException(closedReason);
     var headers = new Metadata();

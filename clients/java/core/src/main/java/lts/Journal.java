@@ -270,8 +270,6 @@ final class Journal {
     var refusal = error instanceof LtsException known ? known : null;
     if (refusal != null && refusal.reason().equals("ATTEMPT_OVER")) attempt.stop(Stop.LEASE_LOST);
     throwIfStopped();
-    if (refusal != null && PartCalls.isUnknownCall(refusal))
-      throw halt(ATTEMPT_OUTCOME_EXCEPTION, "OLDER_TRACKER: durable steps need JobTrackers and gateways of 0.25.0 or newer; update them");
     if (refusal == null || !refusal.isTransient())
       throw halt(ATTEMPT_OUTCOME_EXCEPTION, "the steps of the run cannot be read or stored: " + error.getMessage());
   }

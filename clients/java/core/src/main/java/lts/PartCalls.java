@@ -1,7 +1,6 @@
 package lts;
 
 import io.grpc.MethodDescriptor;
-import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -32,16 +31,6 @@ final class PartCalls {
     if (reply.getRefusal().isEmpty()) return reply;
     attempt.endCause = reply.getEndCause();
     throw new DoNotRetry(reply.getRefusal());
-  }
-
-  /** Throws unless all servers know batches whose parts are jobs. An older one would run the parts without their batch. */
-  void requireSupport() {
-    try {
-      if (read(ReadBatchRequest.newBuilder()).getHasJobParts()) return;
-    } catch (LtsException error) {
-      if (!isUnknownCall(error)) throw error;
-    }
-    throw new LtsException("OLDER_TRACKER", "runParts needs JobTrackers and gateways of 0.25.0 or newer; update them", false, null);
   }
 
   /** Returns when all parts are stored. {@code onJoined} gets the id of each one that was stored before, without a batch. */
@@ -115,14 +104,10 @@ final class PartCalls {
         return client.call(method, request);
       } catch (LtsException error) {
         if (error.reason().equals("PARENT_OVER")) throw stop(Stop.ATTEMPT_OVER);
-        if (!error.isTransient() || isUnknownCall(error)) throw error;
+        if (!error.isTransient()) throw error;
       }
       pause(Time.backoff(failures));
     }
-  }
-
-  static boolean isUnknownCall(LtsException error) {
-    return Status.fromThrowable(error).getCode() == Status.Code.UNIMPLEMENTED || error.reason().equals("UNSUPPORTED");
   }
 
   private void throwIfStopped() {

@@ -84,7 +84,7 @@ public final class ResultReceiver implements AutoCloseable {
   private void receive() throws InterruptedException {
     var events = new LinkedBlockingQueue<Object>();
     var over = new CompletableFuture<WatchFeedbackResponse>();
-    var call = gateways.open(FeedbackServiceGrpc.getWatchFeedbackMethod(), null, events::add, over);
+    var call = gateways.open(FeedbackServiceGrpc.getWatchFeedbackMethod(), events::add, over);
     try {
       call.sendMessage(WatchFeedbackRequest.newBuilder().setHello(hello).build());
       long heardAt = Time.now();

@@ -22,14 +22,13 @@ public final class RunResult {
     return result.getTaskId();
   }
 
-  /** The name of the job's type. It is empty if the server is older than 0.25.0. */
+  /** The name of the job's type. */
   public String type() {
-    return result.hasType() ? JobType.nameOf(result.getType()) : "";
+    return JobType.nameOf(result.getType());
   }
 
-  /** Whether the job has this type. Throws if the server is too old to tell, so that the result is delivered again. */
+  /** Whether the job has this type. */
   public boolean is(JobType<?> jobType) {
-    if (!result.hasType()) throw new LtsException("OLDER_TRACKER", "the type of a result needs servers of 0.25.0", false, null);
     return type().equals(jobType.name());
   }
 

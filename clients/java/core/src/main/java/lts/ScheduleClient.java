@@ -75,7 +75,7 @@ public final class ScheduleClient {
 
   /**
    * Returns a client whose {@link #apply} keeps what operators have edited: it writes only the fields whose declaration has
-   * changed, and deletes no suspended schedule. It needs servers of 0.25.0.
+   * changed, and deletes no suspended schedule.
    */
   public ScheduleClient keepEdits() {
     return new ScheduleClient(client, group, true);
@@ -91,17 +91,9 @@ public final class ScheduleClient {
   public Map<String, Change> apply(Collection<NewJob> schedules, String owner, long revision) {
     var request = ApplyDefinitionsRequest.newBuilder().setNodeGroup(group).setKeepEdits(keepsEdits);
     schedules.forEach(schedule -> request.addJobs(client.build(schedule)));
-    if (keepsEdits) requireKeepEdits(owner);
     var changes = new LinkedHashMap<String, Change>();
     for (var change : client.apply(request, owner, revision).getChangesList()) changes.put(change.getName(), changeOf(change.getOutcome()));
     return changes;
-  }
-
-  /** An older server would ignore the flag, and undo the edits. */
-  private void requireKeepEdits(String owner) {
-    var request = ListAppliedGroupsRequest.newBuilder().setOwner(client.namespace.full(owner)).build();
-    if (client.call(ScheduleServiceGrpc.getListAppliedGroupsMethod(), request).getKnowsKeepEdits()) return;
-    throw new LtsException("OLDER_TRACKER", "keeping edits needs JobTrackers and gateways of 0.25.0 or newer; update them", false, null);
   }
 
   private Run trigger(TriggerScheduleRequest.Builder request) {

@@ -100,7 +100,7 @@ final class Session {
       exchange(List.of(), count, POLL_WAIT_MS, POLL_TIMEOUT_MS);
     } catch (LtsException error) {
       failure = error;
-      if (!error.isTransient()) refusal.complete(error);
+      if (Protocol.endsPolling(error)) refusal.complete(error);
       throw error;
     }
   }
@@ -293,9 +293,14 @@ final class Session {
     var request = LeaveGroupRequest.newBuilder().setNodeGroup(poll.getNodeGroup()).setNodeId(poll.getNodeId());
     request.setProcessId(poll.getProcessId()).setGone(isGone);
     // The supplier of the token is the application's code, which must neither block nor fail the caller of stop().
-    return CompletableFuture.completedFuture(request.build())
-        .thenComposeAsync(goodbye -> client.gateways.send(TaskServiceGrpc.getLeaveGroupMethod(), goodbye, GOODBYE_MS),
-            work -> thread("goodbye", true, work).start())
+    Runnable goodbye = () -> {
+      try {
+        client.gateways.call(TaskServiceGrpc.getLeaveGroupMethod(), request.build(), GOODBYE_MS);
+      } catch (InterruptedException stop) {
+        Thread.currentThread().interrupt();
+      }
+    };
+    return CompletableFuture.runAsync(goodbye, work -> thread("goodbye", true, work).start())
         .completeOnTimeout(null, GOODBYE_MS, TimeUnit.MILLISECONDS)
         .exceptionally(ignored -> null);
   }

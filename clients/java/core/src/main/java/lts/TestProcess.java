@@ -73,7 +73,7 @@ final class TestProcess {
   private JsonObject readReply() {
     try {
       var line = replies.readLine();
-      if (line == null) throw new IllegalStateException("the test server has ended; see its output, and check that lts is 0.25.0 or newer");
+      if (line == null) throw new IllegalStateException("the test server has ended; see its output");
       return JsonParser.parseString(line).getAsJsonObject();
     } catch (IOException error) {
       throw new UncheckedIOException(error);

@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -17,10 +16,9 @@ import lts.proto.TakeTasksRequest;
 
 /** Runs the jobs of one group on a pool of threads, and extends their leases meanwhile. It can be started once. */
 public final class Worker implements AutoCloseable {
-  private static final String VERSION = "0.26.0";
 
   private final Client client;
-  private final TakeTasksRequest.Builder poll = TakeTasksRequest.newBuilder().setLease(60_000).setVersion(VERSION);
+  private final TakeTasksRequest.Builder poll = TakeTasksRequest.newBuilder().setLease(60_000).setVersion(Protocol.VERSION);
   private final Map<String, Runner> runners = new LinkedHashMap<>();
   private final List<Hook> hooks = new ArrayList<>();
   private boolean hasShutdownHook = true;

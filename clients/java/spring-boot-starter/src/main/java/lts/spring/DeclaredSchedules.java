@@ -42,7 +42,7 @@ final class DeclaredSchedules {
     Assert.state(jobs.isEmpty() || !owner.isEmpty(), "@LtsSchedule needs spring.application.name or lts.owner, to own its schedules");
   }
 
-  /** Throws a refusal, which fails the start of the application. During an outage it goes on in the background. */
+  /** Throws a refusal, which fails the start of the application. During an outage, or at an older server, it goes on in the background. */
   void start() {
     if (owner.isEmpty()) return;
     if (hasAnnotations && apply()) {
@@ -74,7 +74,7 @@ final class DeclaredSchedules {
         LOG.warn("the schedules are not applied: {}", error.getMessage());
         failure = error;
       }
-      return !error.isTransient();
+      return !error.isTransient() && !error.reason().equals("OLDER_TRACKER");
     }
   }
 
