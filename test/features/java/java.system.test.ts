@@ -175,7 +175,7 @@ it('has typed jobs, mappers, hooks, traces, batches, namespaces and a context fo
     'foreign IllegalArgumentException',
     'bean {"total":"12345678901234567.10","at":"2026-01-31T10:00:00+01:00","paid":"1970-01-01T00:00:01.500Z"}',
     'number {"total":"0.10000000000000000001","at":null,"paid":null}',
-    'finish INSTANCE_STATE_SUCCEEDED',
+    'finish returned',
     'notice JobFailedException',
     'leave JobFailedException',
     'retried JobFailedException',
@@ -192,8 +192,8 @@ it('has typed jobs, mappers, hooks, traces, batches, namespaces and a context fo
     'hidden INSTANCE_NOT_FOUND',
     'own true',
     'bad-namespace IllegalArgumentException',
-    'apply [a DEFINITION_OUTCOME_CREATED]',
-    'apply [a DEFINITION_OUTCOME_DELETED, b DEFINITION_OUTCOME_CREATED]',
+    'apply {a=CREATED}',
+    'apply {a=DELETED, b=CREATED}',
     'unit [a{p=1}Optional[7]]',
     'unit-equal [true, false]',
     'unit-stop CancellationException',
@@ -247,14 +247,14 @@ it('the client fails over, resends safely, declares schedules and names its erro
     'resend true',
     'limit 30000',
     'timeout DEADLINE_PASSED',
-    'duplicate DUPLICATE_IGNORED',
+    'duplicate true',
     'interrupt CANCELLED',
     'flag true',
     'cancelled JobFailedException',
     'refused INVALID_ARGUMENT',
     'large INVALID_ARGUMENT',
     'nameless IllegalArgumentException',
-    ...['CREATED', 'UNCHANGED', 'CHANGED'].map((outcome) => `schedule [DEFINITION_OUTCOME_${outcome}]`),
+    ...['CREATED', 'UNCHANGED', 'CHANGED'].map((outcome) => `schedule {nightly=${outcome}}`),
     'unknown INSTANCE_NOT_FOUND',
     'every-index true',
     'poll INVALID_ARGUMENT',
@@ -282,7 +282,7 @@ it('a request id and a provisional id both name the first run', async () => {
   await program.says('STORED_LOCALLY');
   await lonely.kill();
   program.child.stdin?.write('\n');
-  expect(await program.result()).toContain(`${first.instance_id}\n`.repeat(4));
+  expect(await program.result()).toContain(`${first.instance_id}\n${first.instance_id}\ntrue CANCELLED\n`);
 });
 
 it.each(['trigger', 'one', 'many'])('a call whose replies are lost starts one run: %s', async (group) => {
@@ -382,20 +382,20 @@ describe('a runner in Java', () => {
     expect(line).toMatchObject({ text: 'low stock', level: 'LOG_LEVEL_WARN' });
   });
 
-  it('neither succeeds nor fails for good after an interrupt, unless it returns Done', async () => {
+  it('neither succeeds nor fails for good after an interrupt, unless it calls markDone', async () => {
     expect(await stage.run('late', { do: 'swallow' }, { execution_timeout: 100 })).toMatch(
-      /^FAILED.*timed out.*new Done/,
+      /^FAILED.*timed out.*markDone/,
     );
     const actions = ['swallow', 'give-up'];
     const complete = ['complete', 'complete-future'];
     for (const action of [...actions, ...complete]) await stage.begin(action, { do: action });
     for (const action of actions) await stage.begin(`${action}-once`, { do: action }, { on_worker_loss: 'FAIL' });
     await stage.stopWorker('SIGTERM');
-    expect(await stage.ended('swallow-once')).toMatch(/^LOST: stopped by the shutdown.*new Done/);
+    expect(await stage.ended('swallow-once')).toMatch(/^LOST: stopped by the shutdown.*markDone/);
     expect(await stage.ended('give-up-once')).toBe('LOST: stopped by the shutdown of its worker');
     const { instance_id } = await stage.get('swallow');
     expect((await lts(['job', 'get', instance_id, '-o', 'json', '--target', server.addresses.grpc])).out).toContain(
-      'new Done',
+      'markDone',
     );
     for (const action of complete)
       expect(await stage.get(action)).toMatchObject({ state: 'INSTANCE_STATE_SUCCEEDED', message: 'whole' });

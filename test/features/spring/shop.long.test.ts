@@ -119,11 +119,6 @@ it('each order is charged once across a deployment and a killed tracker', async 
   expect(old.output).toContain(`attempt {"id":1,"total":${total},"placed_at":"1970-01-01T00:00:00Z"} in ${trace}`);
   expect([await ask(old, 'count 0'), await ask(old, 'health 0')]).toEqual(['1', 'UP {}']);
   await ask(old, 'abort 99');
-  expect([await ask(old, 'refused 0'), await ask(old, 'nested 0')]).toEqual(['true', 'true']);
-  expect(old.output).toContain('a job of submitAfterCommit may be lost: NewJob[group=no group, type=t]');
-  expect((await server.client.list({ node_group: 'nested' })).instances).toMatchObject([{ job: { type: 'kept' } }]);
-  await ask(old, 'listen 0');
-  expect((await server.client.list({ node_group: 'listener' })).instances).toMatchObject([{ job: { type: 'mail' } }]);
 
   // While the test has the lock, runners wait in JDBC, which ignores interrupts.
   await sql.query(`create function hold() returns trigger language plpgsql as

@@ -1,6 +1,8 @@
 import java.time.*;
+import java.util.List;
 import java.util.concurrent.Callable;
 import lts.*;
+import lts.proto.*;
 
 /** Prints what the client returns or throws. The arguments are the addresses of a gateway and of a closed port. */
 public class ClientCases {
@@ -15,33 +17,44 @@ public class ClientCases {
         var again = later.instanceId(error.instanceId());
         print("down", () -> error.reason() + " " + error.isTransient());
         print("resend", () -> client.submit(again).getInstanceId().equals(client.submit(again).getInstanceId()));
-        print("limit", () -> client.get(error.instanceId()).getJob().getExecutionTimeout());
-        print("timeout", () -> client.await(error.instanceId(), Duration.ofMillis(300)));
-        print("duplicate", () -> client.run(later, patient));
+        print("limit", () -> jobOf(client, error.instanceId()).getExecutionTimeout());
+        print("timeout", () -> client.run(error.instanceId()).result(String.class, Duration.ofMillis(300)));
+        print("duplicate", () -> client.run(client.submit(later)).isDuplicate());
         Thread.currentThread().interrupt();
-        print("interrupt", () -> client.await(error.instanceId(), patient));
+        print("interrupt", () -> client.run(error.instanceId()).result(String.class, patient));
         print("flag", Thread::interrupted);
-        client.cancelTask("cases", "later");
-        print("cancelled", () -> client.await(error.instanceId(), patient));
+        client.runOfTask("cases", "later").orElseThrow().cancel();
+        print("cancelled", () -> client.run(error.instanceId()).result(String.class, patient));
       }
       print("refused", () -> client.submit(NewJob.of("no group", "t")));
       print("large", () -> client.submit(job.payload(new byte[20 << 20])));
-      print("nameless", () -> client.schedule(job.every(Duration.ofHours(1)), "app", 1));
-      client.schedule(job.taskId("other").every(Duration.ofHours(1)), "app", 1);
+      print("nameless", () -> client.schedules("cases").put(job.every(Duration.ofHours(1))));
       for (var hour : new int[] {3, 3, 4}) {
         var nightly = job.taskId("nightly").cron("0 " + hour + " * * *", ZoneOffset.UTC);
-        print("schedule", () -> client.schedule(nightly, "app", hour).getChangesList().stream().map(each -> each.getOutcome()).toList());
+        print("schedule", () -> client.schedules("cases").apply(List.of(nightly), "app", hour));
       }
-      print("unknown", () -> client.await(NewJob.newId(), patient));
+      print("unknown", () -> client.run(NewJob.newId()).result(String.class, patient));
       var broadcast = client.submit(job.broadcastEveryIndex()).getInstanceId();
-      print("every-index", () -> client.get(broadcast).getJob().getSharding().getEveryIndex());
+      print("every-index", () -> jobOf(client, broadcast).getSharding().getEveryIndex());
       print("poll", () -> {
-        new Worker(client, "no group").runner("t", each -> null).run();
+        new Worker(client, "no group").runner(JobType.of("t", Void.class), (none, each) -> null).run();
         return "returned";
       });
-      new Worker(client, "cases").runner("default", JobContext::params).start();
-      print("started", () -> client.run(NewJob.of("cases", "").param("a", "b"), patient).getMessage());
+      new Worker(client, "cases").runner(JobType.of("default", Void.class), (none, each) -> each.params()).start();
+      print("started", () -> resultOf(client, NewJob.of("cases", "").param("a", "b")));
     }
+  }
+
+  /** Runs a job, and returns its result as it is stored. */
+  static String resultOf(Client client, NewJob job) {
+    var run = client.run(client.submit(job));
+    run.await(Duration.ofMinutes(3));
+    return run.info().message();
+  }
+
+  static Job jobOf(Client client, String id) {
+    var request = GetInstanceRequest.newBuilder().setInstanceId(id).build();
+    return client.call(AdminServiceGrpc.getGetInstanceMethod(), request).getInstance().getJob();
   }
 
   static void print(String name, Callable<Object> call) {

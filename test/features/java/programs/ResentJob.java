@@ -9,10 +9,10 @@ public class ResentJob {
       var provisional = client.submit(NewJob.of("resent", "mail").requestId("order 1"));
       System.out.println(provisional.getOutcome());
       System.in.read();
-      System.out.println(client.get(provisional.getInstanceId()).getInstanceId());
-      System.out.println(client.getByRequestId("resent", "order 1").getInstanceId());
-      System.out.println(client.cancel(provisional.getInstanceId()).getInstanceIds(0));
-      System.out.println(client.cancelByRequestId("resent", "order 1").getInstanceIds(0));
+      System.out.println(client.run(provisional).info().id());
+      var first = client.runOfRequest("resent", "order 1").orElseThrow();
+      System.out.println(first.id());
+      System.out.println(client.run(provisional).cancel() + " " + first.state());
     }
   }
 }

@@ -9,7 +9,7 @@ public class StoredJob {
       var result = client.submit(NewJob.of("stored", "waits"));
       System.out.println(result.getOutcome());
       System.in.read();
-      ClientCases.print("await", () -> client.await(result.getInstanceId(), Duration.ofSeconds(3)));
+      ClientCases.print("await", () -> client.run(result).result(String.class, Duration.ofSeconds(3)));
     }
   }
 }

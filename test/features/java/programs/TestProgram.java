@@ -62,8 +62,8 @@ public class TestProgram {
           .grace(Duration.ofMillis(options.grace))
           .stopWait(Duration.ofSeconds(10))
           .shards()
-          .runner("echo", job -> done(note("start", job), HexFormat.of().formatHex(job.payload())))
-          .runner("obey", job -> obey(note("start", job), job.json(Action.class)))
+          .runner(JobType.of("echo", Void.class), (none, job) -> done(note("start", job), HexFormat.of().formatHex(job.payload())))
+          .runner(JobType.of("obey", Void.class), (none, job) -> obey(note("start", job), job.json(Action.class)))
           .runner(JobType.of(options.group, "count", Action.class), (action, job) -> done(note("start", job), "counted"))
           .run();
     }
@@ -104,9 +104,9 @@ public class TestProgram {
     for (var name : names)
       for (var group : List.of(options.group, idle)) client.submit(returning(group, name).taskId(name));
     for (int at = 0; at < names.length; at++) {
-      var request = lts.proto.GetInstanceRequest.newBuilder().setNodeGroup(idle).setTaskId(names[at]).build();
-      report.add("found " + client.call(lts.proto.AdminServiceGrpc.getGetInstanceMethod(), request).getInstance().getJob().getTaskId());
-      if (at % 2 == 0) client.cancelTask(idle, names[at]);
+      var run = client.runOfTask(idle, names[at]).orElseThrow();
+      report.add("found " + run.info().taskId());
+      if (at % 2 == 0) run.cancel();
     }
     Files.write(Path.of(options.effects + ".report"), report);
   }
@@ -150,10 +150,9 @@ public class TestProgram {
       case "future" -> CompletableFuture.completedStage(pool.submit(() -> hold(job)));
       case "deaf-future" -> CompletableFuture.supplyAsync(() -> block(job), pool);
       case "complete-future" -> pool.submit(() -> {
-        note("tick", job);
-        while (!job.stopped()) Thread.sleep(10);
+        finishAtStop(job);
         Thread.sleep(500);
-        return done(job, new Done("whole"));
+        return done(job, "whole");
       });
       case "failed-future" -> CompletableFuture.failedFuture(new DoNotRetry("bad"));
       case "futures" -> List.of(new CompletableFuture<String>());
@@ -175,9 +174,8 @@ public class TestProgram {
       }
       case "past" -> job.task().getAttempt() == 1 ? new Sleep(Duration.ofSeconds(-1)) : done(job, "woke");
       case "complete" -> {
-        note("tick", job);
-        while (!job.stopped()) java.util.concurrent.locks.LockSupport.parkNanos(10_000_000);
-        yield done(job, new Done("whole"));
+        finishAtStop(job);
+        yield done(job, "whole");
       }
       case "logger" -> {
         Logger.getLogger("shop").warning(action.text);
@@ -193,6 +191,16 @@ public class TestProgram {
       }
       default -> throw new IllegalArgumentException(action.name);
     };
+  }
+
+  /** Notices the stop, and declares the work complete all the same. */
+  static void finishAtStop(JobContext job) {
+    note("tick", job);
+    try {
+      while (!job.stopped()) java.util.concurrent.locks.LockSupport.parkNanos(10_000_000);
+    } catch (CancellationException stop) {
+      job.markDone();
+    }
   }
 
   static String runBatches(JobContext job, List<String> names) {
@@ -218,7 +226,7 @@ public class TestProgram {
     var taskId = job.task().getJob().getTaskId();
     var jobs = IntStream.range(0, count).mapToObj(number -> returning(idle, "" + number).taskId(taskId + "-" + number)).toList();
     var waits = client.submitMany(jobs).stream()
-        .map(run -> pool.submit(() -> client.await(run.getInstanceId(), Duration.ofHours(1)).getMessage()))
+        .map(run -> pool.submit(() -> client.run(run).result(String.class, Duration.ofHours(1))))
         .toList();
     while (!Files.exists(Path.of(options.effects + "." + taskId))) {
       long start = System.nanoTime();

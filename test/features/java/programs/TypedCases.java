@@ -51,15 +51,15 @@ public class TypedCases extends ClientCases {
     });
     print("foreign", () -> worker.runner(JobType.of("other", "t", Void.class), (none, job) -> null));
     worker.start();
-    print("bean", () -> client.run(ECHO.job(new Order()), PATIENT).getMessage());
+    print("bean", () -> resultOf(client, ECHO.job(new Order())));
     var number = NewJob.of("typed", "echo").payload("{\"total\":0.10000000000000000001,\"at\":null,\"paid\":null}");
-    print("number", () -> client.run(number, PATIENT).getMessage());
+    print("number", () -> resultOf(client, number));
     for (var action : List.of("finish", "notice", "leave"))
-      print(action, () -> client.run(ACT.executionTimeout(Duration.ofSeconds(3)).job(action), PATIENT).getState());
+      print(action, () -> "returned" + resultOf(client, ACT.executionTimeout(Duration.ofSeconds(3)).job(action)));
     for (var how : List.of("fails", "final")) client.submit(flaky.retries(0).job(how).taskId(how));
-    print("retried", () -> client.run(flaky.job("fails").taskId("retried"), PATIENT));
-    client.run(ACT.job("follow").trace("00-" + "a".repeat(32) + "-" + "b".repeat(16) + "-01", null), PATIENT);
-    print("trace", () -> client.getByRequestId("typed", "next").getJob().getTraceParent());
+    print("retried", () -> resultOf(client, flaky.job("fails").taskId("retried")));
+    resultOf(client, ACT.job("follow").trace("00-" + "a".repeat(32) + "-" + "b".repeat(16) + "-01", null));
+    print("trace", () -> jobOf(client, client.runOfRequest("typed", "next").orElseThrow().id()).getTraceParent());
     client.submit(ACT.job("").taskId("one").delay(Duration.ofDays(1)));
     print("same-type", () -> client.submit(ACT.job("").taskId("one")).getOutcome());
     print("other-type", () -> client.submit(ECHO.job(null).taskId("one")));
@@ -82,7 +82,7 @@ public class TypedCases extends ClientCases {
         .around((job, next) -> List.of("outer", next.run(job)))
         .around((job, next) -> List.of("inner", next.run(job)))
         .start();
-    print("codec", () -> coded.run(NewJob.of("coded", "t").json(1), PATIENT).getMessage());
+    print("codec", () -> resultOf(coded, NewJob.of("coded", "t").json(1)));
   }
 
   static void batches(Client client, Client down) {
@@ -100,13 +100,12 @@ public class TypedCases extends ClientCases {
   static void namespaces(Client client) {
     var inner = client.withNamespace("test");
     new Worker(inner, "typed").runner(ACT, (text, job) -> job.task().getJob().getNodeGroup() + job.params()).start();
-    print("namespace", () -> inner.run(ACT.job("").param("node_group", "a"), PATIENT).getMessage());
-    print("hidden", () -> inner.cancel(client.getByRequestId("typed", "next").getInstanceId()));
-    print("own", () -> inner.cancel(inner.submit(ECHO.job(null)).getInstanceId()) != null);
+    print("namespace", () -> resultOf(inner, ACT.job("").param("node_group", "a")));
+    print("hidden", () -> inner.run(client.runOfRequest("typed", "next").orElseThrow().id()).cancel());
+    print("own", () -> inner.run(inner.submit(ECHO.job(null))).cancel());
     print("bad-namespace", () -> client.withNamespace("a:b"));
     var weekdays = ACT.job("").cron("0 0 9 ? * 1-5", ZoneId.of("GMT+8"), CronDialect.CRON_DIALECT_NODE);
     for (var name : List.of("a", "b"))
-      print("apply", () -> inner.apply("typed", List.of(weekdays.taskId(name)), "app", 1).getChangesList().stream()
-          .map(change -> change.getName() + " " + change.getOutcome()).sorted().toList());
+      print("apply", () -> new TreeMap<>(inner.schedules("typed").apply(List.of(weekdays.taskId(name)), "app", 1)));
   }
 }

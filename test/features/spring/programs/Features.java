@@ -92,7 +92,7 @@ public class Features implements AutoCloseable {
   }
 
   @LtsRunner("send") void send() {
-    jobs.submitAfterCommit(JobType.of("default", String.class).job("sent").taskId("one").feedbackTo("features"));
+    jobs.submit(JobType.of("default", String.class).job("sent").taskId("one").feedbackTo("features"));
   }
 
   @LtsRunner(taskId = "one", shards = true) String one(String text) {
@@ -107,8 +107,8 @@ public class Features implements AutoCloseable {
     return new ObjectMapper();
   }
 
-  @Bean static ResultHandler results() {
-    return result -> System.out.println("result " + result.getMessage());
+  @Bean static ResultListener results() {
+    return result -> System.out.println("result " + result.message());
   }
 
   @Bean static Hook hook() {

@@ -6,7 +6,6 @@ import java.math.BigDecimal;
 import java.time.Instant;
 import java.util.Scanner;
 import java.util.concurrent.locks.LockSupport;
-import javax.sql.DataSource;
 import lts.*;
 import lts.spring.*;
 import org.slf4j.MDC;
@@ -15,11 +14,7 @@ import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.*;
-import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.stereotype.Component;
-import org.springframework.transaction.TransactionDefinition;
-import org.springframework.transaction.annotation.Transactional;
-import org.springframework.transaction.event.TransactionalEventListener;
 import org.springframework.transaction.support.TransactionTemplate;
 import reactor.core.publisher.Mono;
 
@@ -31,28 +26,6 @@ public class Shop {
   static class Reactive {
     @LtsRunner Mono<String> run() {
       return Mono.empty();
-    }
-  }
-
-  record Placed() {}
-
-  @Component
-  record Listener(Mails mails) {
-    @TransactionalEventListener void onCommit(Placed event) {
-      mails.send();
-    }
-  }
-
-  @Component
-  static class Mails {
-    private final LtsJobs jobs;
-
-    Mails(LtsJobs jobs) {
-      this.jobs = jobs;
-    }
-
-    @Transactional public void send() {
-      jobs.submitAfterCommit(NewJob.of("listener", "mail"));
     }
   }
 
@@ -72,26 +45,6 @@ public class Shop {
     return switch (command) {
       case "count" -> context.getBean(MeterRegistry.class).get("lts.attempt").tag("lts.type", "charge").timer().count();
       case "health" -> context.getBean("ltsHealthIndicator", HealthIndicator.class).health();
-      case "refused" -> transaction.execute(status -> jobs.submitAfterCommit(NewJob.of("no group", "t"))).isCompletedExceptionally();
-      case "listen" -> transaction.execute(status -> {
-        context.publishEvent(new Placed());
-        return true;
-      });
-      case "nested" -> {
-        var nested = new TransactionTemplate(new JdbcTransactionManager(context.getBean(DataSource.class)));
-        nested.setPropagationBehavior(TransactionDefinition.PROPAGATION_NESTED);
-        var call = io.grpc.Context.current().withCancellation();
-        call.run(() -> nested.executeWithoutResult(outer -> {
-          jobs.submitAfterCommit(NewJob.of("nested", "kept"));
-          nested.executeWithoutResult(inner -> {
-            jobs.submitAfterCommit(NewJob.of("nested", "dropped"));
-            inner.setRollbackOnly();
-          });
-          Thread.currentThread().interrupt();
-          call.cancel(null);
-        }));
-        yield Thread.interrupted();
-      }
       default -> transaction.execute(status -> {
         context.getBean(Billing.class).place(order);
         if (command.equals("abort")) status.setRollbackOnly();
@@ -100,8 +53,8 @@ public class Shop {
     };
   }
 
-  @Bean ResultHandler results() {
-    return result -> System.out.println("result " + result.getMessage() + ".");
+  @Bean ResultListener results() {
+    return result -> System.out.println("result " + result.message() + ".");
   }
 
   @Bean Hook reportAttempts() {

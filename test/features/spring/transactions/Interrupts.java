@@ -9,7 +9,6 @@ import org.springframework.transaction.annotation.Transactional;
 /** Runners that insert the rows 1 to 5. In their first attempt they wait before row 3, until the worker interrupts them. */
 public class Interrupts {
   @Autowired Rows rows;
-  @Autowired LtsJobs jobs;
 
   /** Returns early and without an error, in the style that the payload names. */
   @LtsRunner("leaves") public void leaves(String style, JobContext job) {
@@ -26,11 +25,6 @@ public class Interrupts {
     }
   }
 
-  @LtsRunner("returns-done") public Done returnsDone(JobContext job) {
-    insertAround(job, () -> awaitFlag(Thread.currentThread()));
-    return new Done(null);
-  }
-
   @LtsRunner("marks-done") public void marksDone(JobContext job) {
     insertAround(job, () -> awaitFlag(Thread.currentThread()));
     job.markDone();
@@ -39,7 +33,6 @@ public class Interrupts {
   /** The library's own calls after the commit must not count as the runner's notice. */
   @LtsRunner("never-notices") @Transactional public void neverNotices(JobContext job) {
     job.save(1);
-    jobs.submitAfterCommit(NewJob.of("follow-ups", "mail"));
     insertAround(job, rows::awaitLock);
   }
 

@@ -45,11 +45,11 @@ public record Submits(LtsJobs jobs, Client client, TransactionTemplate transacti
       return jobs.submitInTransaction(NOTE.job(2).taskId("订单1"));
     });
     try {
-      client.await(id, Duration.ofSeconds(1));
+      client.run(id).await(Duration.ofSeconds(1));
     } catch (LtsException error) {
       System.out.println("before the relay: " + error.reason());
     }
-    client.await(id, Duration.ofMinutes(3));
+    client.run(id).await(Duration.ofMinutes(3));
     return verdicts;
   }
 

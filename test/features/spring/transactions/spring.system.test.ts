@@ -111,21 +111,21 @@ it('no checkpoint is stored ahead of its transaction, and a Sleep commits', asyn
 
 it('a runner that notices its interrupt and returns has not succeeded, unless it says so', async () => {
   const styles = ['reads', 'reads-elsewhere', 'clears', 'sleeps', 'takes', 'restores', 'asks', 'saves'];
-  const finishing = ['returns-done', 'marks-done', 'never-notices', 'uses-the-jdk', 'future', 'saves-after-commit'];
+  const finishing = ['marks-done', 'never-notices', 'uses-the-jdk', 'future', 'saves-after-commit'];
   const timed = { type: 'leaves', payload: 'sleeps', execution_timeout: 100 };
   const old = startApplication();
   await sql.query('select pg_advisory_lock(1)');
   for (const style of styles) await submit(style, { type: 'leaves', payload: style });
   for (const task of [...finishing, 'deployed']) await submit(task);
   await submit('cancelled', { type: 'leaves', payload: 'sleeps' });
-  for (const task of [...styles, 'returns-done', 'marks-done', 'cancelled'])
+  for (const task of [...styles, 'marks-done', 'cancelled'])
     await eventually(async () => (await rowsOf(task)).length === 2);
   await eventually(async () => (await sql.query('select from pg_locks where not granted')).rowCount === 5);
 
   await server.client.cancel(nameOf('cancelled'));
   expect.soft(await outcomeOf('cancelled')).toBe('CANCELLED [1,2]');
   expect.soft(await run('timed-out', timed)).toMatch(/^FAILED/);
-  expect.soft(await messageOf('timed-out')).toMatch(/timed out.*new Done.*markDone/);
+  expect.soft(await messageOf('timed-out')).toMatch(/timed out.*markDone/);
 
   old.child.kill('SIGTERM');
   await outcomeOf('marks-done');
@@ -133,7 +133,6 @@ it('a runner that notices its interrupt and returns has not succeeded, unless it
   await old.exited;
   startApplication('lts.worker.succeed-after-interrupt=true');
   for (const task of [...styles, ...finishing, 'deployed']) expect.soft(await outcomeOf(task), task).toBe(allRows);
-  expect.soft((await server.client.list({ node_group: 'follow-ups' })).instances).toHaveLength(1);
   expect.soft(await run('old-rule', timed)).toMatch(/^SUCCEEDED/);
 });
 

@@ -14,7 +14,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import lts.proto.*;
@@ -98,32 +97,25 @@ public final class Client implements AutoCloseable {
 
   /** Returns when the job is durable, or is the duplicate of a waiting one. After a transient error it may still run. */
   public SubmitResult submit(NewJob job) {
-    return prepare(job).get();
+    var request = SubmitJobRequest.newBuilder().setJob(build(job)).build();
+    try {
+      return noted(request.getJob(), call(JobServiceGrpc.getSubmitJobMethod(), request).getResult());
+    } catch (LtsException error) {
+      throw error.about(request.getJob().getInstanceId());
+    }
   }
 
   /**
    * Inserts a job into the table lts_submit, without a call to the scheduler. A relay submits it after the commit of the
    * connection. An invalid payload or name throws before the insert.
    *
-   * @return the id of the run. After a rollback, {@link #await} for it lasts until its timeout
+   * @return the id of the run. After a rollback, {@link Run#await} for it lasts until its timeout
    */
   public String submitInTransaction(Connection connection, NewJob job) throws SQLException {
     var fields = buildChecked(job);
     SubmitTable.insert(connection, fields);
     noteOnItsWay(fields, fields.getInstanceId());
     return fields.getInstanceId();
-  }
-
-  /** Fixes the id and payload of a job now. The supplier submits it, and makes one run however often it is called. */
-  public Supplier<SubmitResult> prepare(NewJob job) {
-    var request = SubmitJobRequest.newBuilder().setJob(build(job)).build();
-    return () -> {
-      try {
-        return noted(request.getJob(), call(JobServiceGrpc.getSubmitJobMethod(), request).getResult());
-      } catch (LtsException error) {
-        throw error.about(request.getJob().getInstanceId());
-      }
-    };
   }
 
   /** Submits any number of jobs in few calls, and returns their results in order. Throws {@link BatchFailedException}. */
@@ -156,7 +148,16 @@ public final class Client implements AutoCloseable {
 
   /** Returns the newest run with a {@link NewJob#taskId}, which may have ended. */
   public Optional<Run> runOfTask(String group, String taskId) {
-    var request = GetInstanceRequest.newBuilder().setNodeGroup(group).setTaskId(taskId).setWithoutPayload(true).build();
+    return lookUp(GetInstanceRequest.newBuilder().setNodeGroup(group).setTaskId(taskId));
+  }
+
+  /** Returns the run that was submitted with a {@link NewJob#requestId}. */
+  public Optional<Run> runOfRequest(String group, String requestId) {
+    return lookUp(GetInstanceRequest.newBuilder().setNodeGroup(group).setRequestId(requestId));
+  }
+
+  private Optional<Run> lookUp(GetInstanceRequest.Builder name) {
+    var request = name.setWithoutPayload(true).build();
     return LtsException.unlessNotFound(() -> call(AdminServiceGrpc.getGetInstanceMethod(), request))
         .map(reply -> run(reply.getInstance().getInstanceId()));
   }
@@ -171,50 +172,15 @@ public final class Client implements AutoCloseable {
 
   /** Receives the ends of jobs with {@link NewJob#feedbackTo} in the background. One receiver of the group gets each. */
   public ResultReceiver listen(String submitGroup, ResultListener listener) {
-    return onResult(submitGroup, listener.asHandler(this));
-  }
-
-  /** As {@link #listen}, with the contract's form of a result. */
-  public ResultReceiver onResult(String submitGroup, ResultHandler handler) {
-    return new ResultReceiver(gateways, namespace.full(submitGroup), handler);
-  }
-
-  /** Submits a job and waits for it, as {@link #await} does. Throws DUPLICATE_IGNORED if a job of its task waits. */
-  public Instance run(NewJob job, Duration timeout) {
-    if (job.isSchedule()) throw new IllegalArgumentException("a schedule has no end to wait for; use schedule()");
-    long until = Time.now() + Limits.millis("timeout", timeout);
-    var result = until(until).submit(job);
-    var existing = result.getExistingInstanceId();
-    if (result.getOutcome() == SubmitOutcome.SUBMIT_OUTCOME_DUPLICATE_IGNORED)
-      throw new LtsException("DUPLICATE_IGNORED", existing + " has this taskId already", false, null).about(existing);
-    return await(result.getInstanceId(), until);
+    return new ResultReceiver(gateways, namespace.full(submitGroup), listener, new Json(codec, true));
   }
 
   /**
    * Returns a run once it has SUCCEEDED; its message is the result. Throws {@link JobFailedException} for any other
    * end. After the timeout it throws DEADLINE_PASSED, and the run continues. Any number of threads may wait at once.
    */
-  public Instance await(String instanceId, Duration timeout) {
+  Instance await(String instanceId, Duration timeout) {
     return await(instanceId, Time.now() + Limits.millis("timeout", timeout));
-  }
-
-  /**
-   * Creates a schedule, or updates it. It is safe at each start of each replica: a suspended schedule stays suspended,
-   * and a lower revision changes nothing.
-   *
-   * @param owner name of the application
-   * @param revision number that grows with each deployment, the same for all schedules of the owner
-   */
-  public ApplyDefinitionsResponse schedule(NewJob job, String owner, long revision) {
-    var fields = build(job);
-    var request = ApplyDefinitionsRequest.newBuilder().setNodeGroup(fields.getNodeGroup()).addJobs(fields);
-    return apply(request.setKeepUnlisted(true), owner, revision);
-  }
-
-  /** Declares all schedules of an owner in a group, as {@link #schedule} does, and deletes its others there. */
-  public ApplyDefinitionsResponse apply(String group, Collection<NewJob> schedules, String owner, long revision) {
-    var jobs = schedules.stream().map(withGroup(group)::build).toList();
-    return apply(ApplyDefinitionsRequest.newBuilder().setNodeGroup(group).addAllJobs(jobs), owner, revision);
   }
 
   ApplyDefinitionsResponse apply(ApplyDefinitionsRequest.Builder request, String owner, long revision) {
@@ -229,38 +195,9 @@ public final class Client implements AutoCloseable {
     return reply;
   }
 
-  public Instance get(String instanceId) {
-    return call(AdminServiceGrpc.getGetInstanceMethod(), nameOf(instanceId).build()).getInstance();
-  }
-
-  /** Returns the run that was submitted with a {@link NewJob#requestId}. */
-  public Instance getByRequestId(String group, String requestId) {
-    var request = GetInstanceRequest.newBuilder().setNodeGroup(group).setRequestId(requestId).build();
-    return call(AdminServiceGrpc.getGetInstanceMethod(), request).getInstance();
-  }
-
-  /** Cancels one run. */
-  public CancelJobResponse cancel(String instanceId) {
-    var group = nameOf(instanceId).getNodeGroup();
-    return cancel(group.isEmpty() && !namespace.name().isEmpty() ? get(instanceId).getJob().getNodeGroup() : group, instanceId);
-  }
-
-  /** Cancels one run without a lookup of its group. */
-  public CancelJobResponse cancel(String group, String instanceId) {
+  CancelJobResponse cancel(String group, String instanceId) {
     var request = CancelJobRequest.newBuilder().setNodeGroup(group).setInstanceId(instanceId);
     return call(JobServiceGrpc.getCancelJobMethod(), request.setRequestId(nameOf(instanceId).getRequestId()).build());
-  }
-
-  /** Cancels the run that was submitted with a {@link NewJob#requestId}. */
-  public CancelJobResponse cancelByRequestId(String group, String requestId) {
-    var request = CancelJobRequest.newBuilder().setNodeGroup(group).setRequestId(requestId).build();
-    return call(JobServiceGrpc.getCancelJobMethod(), request);
-  }
-
-  /** Cancels the live runs of a task, and ends its schedule. */
-  public CancelJobResponse cancelTask(String group, String taskId) {
-    var request = CancelJobRequest.newBuilder().setNodeGroup(group).setTaskId(taskId).build();
-    return call(JobServiceGrpc.getCancelJobMethod(), request);
   }
 
   /** Calls any unary method. It may be sent several times, so new jobs and runs get an instance_id if they lack one. */

@@ -5,8 +5,8 @@ import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.concurrent.CompletableFuture;
 
-/** For integrations of frameworks: ties calls to the commit of the application's transaction. */
-public final class Commits {
+/** Ties calls to the commit of the application's transaction. */
+final class Commits {
   private static final Transactions TRANSACTIONS =
       ServiceLoader.load(Transactions.class, Transactions.class.getClassLoader()).findFirst().orElse(Optional::empty);
 
@@ -17,7 +17,7 @@ public final class Commits {
    * that this thread serves may prevent it. The call is repeated after an interrupt. The thread stays interrupted, and its runner
    * has not noticed that.
    */
-  public static void runUninterrupted(Runnable call) {
+  static void runUninterrupted(Runnable call) {
     RunnerThread.unrecorded(() -> Context.current().fork().run(() -> repeatAfterInterrupt(call)));
   }
 

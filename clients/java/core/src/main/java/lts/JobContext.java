@@ -44,8 +44,6 @@ public final class JobContext {
   boolean isDone;
   /** Whether the runner has returned a plain result. */
   boolean hasReturned;
-  /** Whether the runner is that of a {@link JobType}, whose return is a success unless it has noticed a stop. */
-  volatile boolean isTyped;
   /** Retries that the {@link JobType} of the runner declares. */
   volatile int declaredRetries;
   /** Whether {@link #markDone} was called. */
@@ -387,7 +385,7 @@ public final class JobContext {
   }
 
   /**
-   * Says that the work is complete, as {@link Done} does: a return is then a success, also after an interrupt. Inside a durable
+   * Says that the work is complete: a return is then a success, also after an interrupt. Inside a durable
    * step, it applies only to that step.
    */
   public void markDone() {
@@ -434,14 +432,13 @@ public final class JobContext {
     currentTry().ifPresent(StepTry::throwIfTimedOut);
   }
 
-  /** Whether the work must stop. In a typed or annotated runner it throws as {@link #throwIfStopped} does. */
+  /** Returns false, or throws as {@link #throwIfStopped} does if the work must stop. */
   public boolean stopped() {
-    if (!isTyped) return attempt.reportStop();
     throwIfStopped();
     return false;
   }
 
   Json mapper() {
-    return new Json(codec, isTyped);
+    return new Json(codec, true);
   }
 }

@@ -96,7 +96,7 @@ public final class NewJob {
     return new NewJob(fields.build(), delay, new Value(content, false), steps);
   }
 
-  /** Keeps the end of the job for a {@link Client#onResult receiver} of this group. */
+  /** Keeps the end of the job for a {@link Client#listen receiver} of this group. */
   public NewJob feedbackTo(String submitGroup) {
     return with(fields -> fields.setNeedFeedback(true).setSubmitNodeGroup(submitGroup));
   }
@@ -248,10 +248,6 @@ public final class NewJob {
 
   NewJob typed(Object content) {
     return new NewJob(job.toBuilder().clearPayload().setContentType("application/json").build(), delay, new Value(content, true), steps);
-  }
-
-  boolean isTyped() {
-    return value != null && value.isTyped;
   }
 
   /** Returns the job with its final payload. {@code codec} may be null. */

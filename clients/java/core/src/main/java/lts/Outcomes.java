@@ -20,7 +20,7 @@ import lts.proto.LogLevel;
 /** Calls a runner, and turns what it returns or throws into an outcome. */
 final class Outcomes {
   static final String DONE_ADVICE =
-      "the runner has returned after an interrupt; if its work is complete, return new Done(result) or call job.markDone()";
+      "the runner has returned after an interrupt; if its work is complete, call job.markDone()";
   static final String SLEEP_ADVICE =
       "throw the Sleep after the transaction or inside @Transactional, and save work outside the database with job.saveNow";
   /** Causes can form a circle. */
@@ -44,9 +44,9 @@ final class Outcomes {
       var result = awaited(runner.run(job), job);
       if (result instanceof Throwable error) return ofError(error, job);
       job.awaitEarlierParts();
-      if (result instanceof Done || job.isMarkedDone || job.isTyped && !job.attempt.hasNoticedStop()) {
+      if (job.isMarkedDone || !job.attempt.hasNoticedStop()) {
         job.isDone = true;
-        return ofResult(result instanceof Done done ? done.result() : result, job);
+        return ofResult(result, job);
       }
       job.hasReturned = true;
       if (Thread.interrupted()) return of(ATTEMPT_OUTCOME_EXCEPTION, DONE_ADVICE);

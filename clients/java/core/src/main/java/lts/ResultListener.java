@@ -5,9 +5,4 @@ package lts;
 public interface ResultListener {
   /** A return acknowledges the result. After an exception, or 30 s without a return, it is delivered again. */
   void onResult(RunResult result) throws Exception;
-
-  /** Returns this listener as a handler of the contract's results, which it reads with the mapper of the client. */
-  default ResultHandler asHandler(Client client) {
-    return result -> onResult(new RunResult(result, new Json(client.codec, true)));
-  }
 }

@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import lts.proto.*;
 
 /**
- * Passes the results of a submit group to a handler, and reconnects until it is closed. See {@link Client#onResult}.
+ * Passes the results of a submit group to a handler, and reconnects until it is closed. See {@link Client#listen}.
  *
  * <p>One thread owns the stream, and takes its frames and the handlers' answers from a queue. It leaves a stream only after
  * the handlers have returned, so the next stream cannot bring a result that is still being handled here.
@@ -33,15 +33,17 @@ public final class ResultReceiver implements AutoCloseable {
   private final Set<String> failedIds = ConcurrentHashMap.newKeySet();
   private final Gateways gateways;
   private final FeedbackHello hello;
-  private final ResultHandler handler;
+  private final ResultListener listener;
+  private final Json mapper;
   private final ExecutorService executor = Executors.newCachedThreadPool(work -> Session.thread("result", true, work));
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private volatile boolean isClosed;
   private int failures;
 
-  ResultReceiver(Gateways gateways, String group, ResultHandler handler) {
+  ResultReceiver(Gateways gateways, String group, ResultListener listener, Json mapper) {
     this.gateways = gateways;
-    this.handler = handler;
+    this.listener = listener;
+    this.mapper = mapper;
     hello = FeedbackHello.newBuilder().setSubmitNodeGroup(group).setClientId("java-" + NewJob.newId()).setMaxInFlight(SLOTS).build();
     gateways.receivers.add(this);
     Session.thread("feedback", false, this::run).start();
@@ -114,7 +116,7 @@ public final class ResultReceiver implements AutoCloseable {
     failedIds.remove(result.getFeedbackId());
     hasHandled.set(true);
     try {
-      handler.handle(result);
+      listener.onResult(new RunResult(result, mapper));
       return FeedbackAck.newBuilder().addFeedbackIds(result.getFeedbackId()).build();
     } catch (Throwable error) {
       if (failedIds.size() < MAX_FAILED_IDS) failedIds.add(result.getFeedbackId());

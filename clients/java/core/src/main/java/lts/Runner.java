@@ -1,9 +1,6 @@
 package lts;
 
-/**
- * The code of a job type. Its thread is interrupted when the attempt must stop. A return is then a success only with {@link Done}
- * or {@link JobContext#markDone}.
- */
+/** The code of a job with its hooks, as a {@link Hook} gets it. Its thread is interrupted when the attempt must stop. */
 @FunctionalInterface
 public interface Runner {
   /**

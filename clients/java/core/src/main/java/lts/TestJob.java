@@ -19,7 +19,6 @@ public final class TestJob {
     var task = Task.newBuilder().setJob(fields).setInstanceId(fields.getInstanceId()).setAttempt(1).setFencingToken(1);
     task.setScheduledTime(fields.getTriggerTime() > 0 ? fields.getTriggerTime() : System.currentTimeMillis());
     context = new JobContext(new HeldAttempt(task.build(), 0), codec, Clock.systemUTC(), save -> {}, line -> logs.add(line.getText()));
-    context.isTyped = job.isTyped();
   }
 
   public JobContext context() {

@@ -16,7 +16,6 @@ import lts.proto.TakeTasksRequest;
 
 /** Runs the jobs of one group on a pool of threads, and extends their leases meanwhile. It can be started once. */
 public final class Worker implements AutoCloseable {
-
   private final Client client;
   private final TakeTasksRequest.Builder poll = TakeTasksRequest.newBuilder().setLease(60_000).setVersion(Protocol.VERSION);
   private final Map<String, Runner> runners = new LinkedHashMap<>();
@@ -37,15 +36,9 @@ public final class Worker implements AutoCloseable {
     poll.setProcessId(NewJob.newId());
   }
 
-  /** Registers the code of a job type. Jobs without a type have the type "default". */
-  public Worker runner(String type, Runner runner) {
-    if (runners.containsKey(type)) throw new IllegalArgumentException("the type " + type + " has a runner already");
-    return set(() -> runners.put(type, Objects.requireNonNull(runner)));
-  }
-
   /**
    * Registers the code of a typed job. A return is a success, unless the runner has noticed the worker's interrupt. If its work
-   * is complete all the same, it returns {@link Done} or calls {@link JobContext#markDone}.
+   * is complete all the same, it calls {@link JobContext#markDone}.
    */
   @SuppressWarnings("unchecked")
   public <T> Worker runner(JobType<T> type, JobType.Handler<T> handler) {
@@ -53,12 +46,12 @@ public final class Worker implements AutoCloseable {
     var group = client.namespace.full(type.template.fields().getNodeGroup());
     if (!group.isEmpty() && !group.equals(poll.getNodeGroup()))
       throw new IllegalArgumentException("the type " + name + " is of group " + group + ", but the worker of " + poll.getNodeGroup());
-    return runner(name, job -> {
-      job.isTyped = true;
+    if (runners.containsKey(name)) throw new IllegalArgumentException("the type " + name + " has a runner already");
+    return set(() -> runners.put(name, job -> {
       job.declaredRetries = type.template.fields().getMaxRetryTimes();
       if (succeedsAfterInterrupt) job.markDone();
       return handler.run((T) job.argument(type.payloadClass), job);
-    });
+    }));
   }
 
   /** Registers the code of a typed job without a result. */
@@ -122,7 +115,7 @@ public final class Worker implements AutoCloseable {
     return set(() -> stopWaitMs = Limits.millis("stopWait", length));
   }
 
-  /** Makes any return of a typed runner a success, also if it has noticed an interrupt. That was the rule of 0.24.0. */
+  /** Makes any return of a runner a success, also if it has noticed an interrupt. */
   public Worker succeedAfterInterrupt() {
     return set(() -> succeedsAfterInterrupt = true);
   }

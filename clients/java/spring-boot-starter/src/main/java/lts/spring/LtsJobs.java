@@ -3,25 +3,17 @@ package lts.spring;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CancellationException;
-import java.util.concurrent.CompletableFuture;
 import javax.sql.DataSource;
 import lts.Client;
-import lts.Commits;
 import lts.LimitClient;
 import lts.NewJob;
 import lts.Run;
 import lts.ScheduleClient;
 import lts.TestServer;
 import lts.proto.SubmitResult;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.springframework.util.Assert;
 
 /** Submits jobs, and manages the runs, schedules and limits of lts.group. The bean {@link Client} has the calls for other groups. */
 public class LtsJobs {
-  private static final Logger LOG = LoggerFactory.getLogger("lts");
-
   private final Client client;
   private final String group;
   private final SubmitTables tables = new SubmitTables();
@@ -77,36 +69,17 @@ public class LtsJobs {
     return client.runOfTask(group, taskId);
   }
 
+  /** Returns the run that was submitted with a {@link NewJob#requestId}. */
+  public Optional<Run> runOfRequest(String requestId) {
+    return client.runOfRequest(group, requestId);
+  }
+
   public ScheduleClient schedules() {
     return client.schedules(group);
   }
 
   public LimitClient limits() {
     return client.limits(group);
-  }
-
-  /**
-   * Submits when the current transaction has committed. Without one, it acts as {@link #submit}. The job is lost if the process
-   * dies in between, or if the submit fails. That is logged and not thrown, because the transaction has succeeded.
-   *
-   * @return the result, complete when the transaction has ended, and cancelled after a rollback
-   */
-  public CompletableFuture<SubmitResult> submitAfterCommit(NewJob job) {
-    if (!PendingCommit.isPossible()) return CompletableFuture.completedFuture(submit(job));
-    var submit = client.prepare(job);
-    var result = new CompletableFuture<SubmitResult>();
-    PendingCommit.register().whenComplete((none, failure) -> {
-      if (failure instanceof CancellationException) result.cancel(false);
-      if (result.isCancelled()) return;
-      try {
-        Assert.state(failure == null, () -> failure.getMessage());
-        Commits.runUninterrupted(() -> result.complete(submit.get()));
-      } catch (RuntimeException error) {
-        LOG.error("a job of submitAfterCommit may be lost: {}", job, error);
-        result.completeExceptionally(error);
-      }
-    });
-    return result;
   }
 
   /** Lets a test server take the jobs of transactions. Null returns to the table. */

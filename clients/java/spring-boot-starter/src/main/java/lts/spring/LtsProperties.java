@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import org.springframework.boot.context.properties.ConfigurationProperties;
-import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.convert.DurationUnit;
 import org.springframework.util.Assert;
@@ -36,15 +35,9 @@ public record LtsProperties(
     @DefaultValue("false") boolean keepEdits,
     @DefaultValue("true") boolean enabled) {
 
-  @ConstructorBinding
   public LtsProperties {
     Assert.notEmpty(gateway, "lts.gateway is missing; give the host:port of a gateway, such as 127.0.0.1:7400");
     Assert.hasText(group, "lts.group is missing; give the group of the application's jobs");
-  }
-
-  public LtsProperties(List<String> gateway, String group, String namespace, String access, Duration timeout, String owner, long revision,
-      WorkerSettings worker) {
-    this(gateway, group, namespace, access, timeout, owner, revision, worker, false, true);
   }
 
   /**
@@ -65,13 +58,5 @@ public record LtsProperties(
       @DefaultValue("60s") @DurationUnit(ChronoUnit.SECONDS) Duration lease,
       @DefaultValue List<String> tags,
       @DefaultValue("true") boolean logs,
-      @DefaultValue("false") boolean succeedAfterInterrupt) {
-
-    @ConstructorBinding
-    public WorkerSettings {}
-
-    public WorkerSettings(boolean enabled, int slots, Duration grace, Duration lease, List<String> tags, boolean logs) {
-      this(enabled, slots, grace, lease, tags, logs, false);
-    }
-  }
+      @DefaultValue("false") boolean succeedAfterInterrupt) {}
 }

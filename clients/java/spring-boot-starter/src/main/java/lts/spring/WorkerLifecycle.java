@@ -1,11 +1,9 @@
 package lts.spring;
 
-import java.util.ArrayList;
 import java.util.Optional;
 import lts.Client;
 import lts.Hook;
 import lts.LtsException;
-import lts.ResultHandler;
 import lts.ResultListener;
 import lts.ResultReceiver;
 import lts.Worker;
@@ -106,12 +104,10 @@ final class WorkerLifecycle implements SmartLifecycle, SmartInitializingSingleto
 
   /** Each listener gets each result. If one throws, all get it again. */
   private void receiveResults() {
-    var handlers = new ArrayList<ResultHandler>();
-    context.getBeanProvider(ResultHandler.class).ifAvailable(handlers::add);
-    context.getBeanProvider(ResultListener.class).orderedStream().forEach(listener -> handlers.add(listener.asHandler(client)));
-    if (handlers.isEmpty()) return;
-    receiver = client.onResult(settings.group(), result -> {
-      for (var handler : handlers) handler.handle(result);
+    var listeners = context.getBeanProvider(ResultListener.class).orderedStream().toList();
+    if (listeners.isEmpty()) return;
+    receiver = client.listen(settings.group(), result -> {
+      for (var listener : listeners) listener.onResult(result);
     });
   }
 
