@@ -31,7 +31,6 @@ from ._app.workflow import Step, Workflow
 from ._client import Client
 from ._durable.items import Received, StepOptions
 from ._errors import BatchFailed, DoNotRetry, JobFailed, LtsError, RetryLater, Sleep, StepFailed, Stopped, Suspended
-from ._jobs import new_id
 from ._logs import TaskLogHandler
 from ._parts import EndedParts, PartResult
 from ._task import Period, Shard, Task
@@ -42,5 +41,4 @@ __all__ = [
     "JobOptions", "JobResult", "KeyLimits", "Limits", "LtsError", "NewJob", "PartCounts", "PartResult", "Period",
     "Received", "RetryLater", "Run", "RunState", "RunStatus", "ScheduleStatus", "Schedules", "Shard", "Sleep", "Step",
     "StepFailed", "StepOptions", "Stopped", "Suspended", "Task", "TaskLogHandler", "Worker", "Workflow", "current_job",
-    "new_id",
 ]  # fmt: skip

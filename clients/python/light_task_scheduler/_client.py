@@ -1,4 +1,4 @@
-"""The client: submits, reads and cancels jobs."""
+"""The client: submits jobs, and makes any other call."""
 
 import itertools
 import os
@@ -32,12 +32,6 @@ def is_refused(result: Json) -> bool:
 def may_repeat(result: Json) -> bool:
     """Whether a job was refused for a temporary reason."""
     return is_refused(result) and bool(result.get("may_repeat"))
-
-
-def checked_id(instance_id: str) -> str:
-    if isinstance(instance_id, Mapping):
-        raise LtsError("INVALID_ARGUMENT", 'instance_id is a dict; give result["instance_id"]')
-    return instance_id
 
 
 class Client:
@@ -104,39 +98,11 @@ class Client:
             raise BatchFailed(refused[0].get("reason", "NOT_OWNER"), message, status, results)
         return results
 
-    def run(self, *, timeout: Duration | None = None, **job: Any) -> Json:
-        """Submits a job and waits for it, as `wait` does. Raises DUPLICATE_IGNORED if a job of its task waits."""
-        if is_schedule(job):
-            raise LtsError("INVALID_ARGUMENT", "a schedule has no end; submit it")
-        result = self.submit(**job)
-        if result["outcome"] == "SUBMIT_OUTCOME_DUPLICATE_IGNORED":
-            raise LtsError("DUPLICATE_IGNORED", f"{result.get('existing_instance_id')} has this task_id already")
-        return self.wait(result["instance_id"], timeout)
-
-    def wait(self, instance_id: str, timeout: Duration | None = None) -> Json:
-        """Returns a run once it has SUCCEEDED; its `message` is the result. Raises JobFailed, or TimeoutError."""
-        future = self._begin_wait(instance_id, timeout)
-        try:
-            return future.result()
-        finally:
-            future.cancel()
-
-    def get(self, instance_id: str) -> Json:
-        """Returns a run. Fields with their default value are left out."""
-        instance: Json = self.call("AdminService/GetInstance", self._name(instance_id))["instance"]
-        return instance
-
     def get_by_request_id(self, node_group: str, request_id: str) -> Json:
         """Returns the run that was submitted with a `request_id`."""
         name = {"node_group": node_group, "request_id": request_id}
         instance: Json = self.call("AdminService/GetInstance", name)["instance"]
         return instance
-
-    def cancel(self, instance_id: str) -> Json:
-        """Cancels a run."""
-        name = self._name(instance_id)
-        group = name.get("node_group") or self.get(instance_id)["job"]["node_group"]
-        return self.call("JobService/CancelJob", {**name, "node_group": group})
 
     def cancel_by_request_id(self, node_group: str, request_id: str) -> Json:
         """Cancels the run that was submitted with a `request_id`."""
@@ -174,6 +140,23 @@ class Client:
         """Like `submit`, without blocking the event loop."""
         return await off_loop(lambda: self.submit(timeout=timeout, **job))
 
+    def _wait(self, instance_id: str, timeout: Duration | None) -> Json:
+        """Returns a run once it has SUCCEEDED; its `message` is the result. Raises JobFailed, or TimeoutError."""
+        future = self._begin_wait(instance_id, timeout)
+        try:
+            return future.result()
+        finally:
+            future.cancel()
+
+    def _get(self, instance_id: str) -> Json:
+        instance: Json = self.call("AdminService/GetInstance", self._name(instance_id))["instance"]
+        return instance
+
+    def _cancel(self, instance_id: str) -> Json:
+        name = self._name(instance_id)
+        group = name.get("node_group") or self._get(instance_id)["job"]["node_group"]
+        return self.call("JobService/CancelJob", {**name, "node_group": group})
+
     def _insert(self, db: object, job: Json) -> Json:
         """Like `submit`, in the transaction of `db`, and without a call."""
         row = new_row(self._namespace, job)
@@ -192,7 +175,7 @@ class Client:
         return result
 
     def _name(self, instance_id: str) -> Json:
-        stored: Json = self._stored.get(checked_id(instance_id), {})
+        stored: Json = self._stored.get(instance_id, {})
         return {"instance_id": instance_id, **stored}
 
     def _note(self, job: Json, result: Json) -> None:
@@ -224,10 +207,10 @@ class Client:
             time.sleep(pause)
 
     def _begin_wait(self, instance_id: str, timeout: Duration | None) -> Future[Json]:
-        """Returns the future of `wait`. Its cancel ends the wait."""
+        """Returns the future of `_wait`. Its cancel ends the wait."""
         name = self._name(instance_id)
         # The id shares a call with others, which it must not spoil.
-        if not (isinstance(instance_id, str) and instance_id.isascii() and len(instance_id) <= 64):
+        if not (instance_id.isascii() and len(instance_id) <= 64):
             raise LtsError("INVALID_ARGUMENT", "instance_id is invalid; use the text that submit gave", 400)
         wait = RunWait(name, None if timeout is None else seconds_of(timeout), instance_id in self._stored)
         pid = os.getpid()

@@ -27,7 +27,7 @@ class LtsError(Exception):
 
 
 class JobFailed(Exception):
-    """The run that `Client.run` or `Client.wait` waited for has ended in another state than SUCCEEDED."""
+    """The run that `Run.result` has waited for has ended in another state than SUCCEEDED."""
 
     def __init__(self, instance: Json) -> None:
         super().__init__(instance)

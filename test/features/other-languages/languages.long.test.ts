@@ -32,11 +32,11 @@ describe('the Python library', () => {
   it('waits for a job that is still in a FailStore', async () => {
     const lonely = await lonelyGateway(join(suite.folder, 'lonely'));
     const code = `
-from light_task_scheduler import Client
+from light_task_scheduler import App, Client
 client = Client(['http://${lonely.json}', '${suite.consoleUrl}'])
 result = client.submit(node_group='stored')
 input(result['outcome'])
-client.wait(result['instance_id'], 3)`;
+App(client, 'stored').run(result['instance_id']).result(3)`;
     const program = python('-c', code);
     await program.says('STORED_LOCALLY');
     await lonely.kill();
@@ -100,7 +100,8 @@ client.wait(result['instance_id'], 3)`;
     const url = secure.consoleUrl ?? '';
     pythonWorker({ client: { url, access: join(access, 'py') }, group: 'py' });
     const program = `import sys; from light_task_scheduler import *
-print(Client(sys.argv[1], access=sys.argv[2]).run(task_id='t', node_group='py', type='async')['message'])`;
+app = App(Client(sys.argv[1], access=sys.argv[2]), 'py')
+print(app.run(app.client.submit(task_id='t', node_group='py', type='async')['instance_id']).result())`;
     expect(await python('-c', program, url, join(access, 'shop')).result()).toBe('awaited\n');
     for (const [client, group, reason] of [
       [{ access: join(access, 'py') }, 'other', 'NOT_PERMITTED'],

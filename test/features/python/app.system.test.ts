@@ -70,7 +70,7 @@ def flaky(how: str) -> None: raise DoNotRetry('down') if how == 'final' else OSE
 threading.Thread(target=app.worker().run, daemon=True).start()
 for how, retries in (('fails', 0), ('final', 0), ('retried', 1)):
     print(fails(flaky.using(task_id=how, retries=retries).submit(how).result).split(':')[0])
-app.client.wait(pid.submit().instance_id)`;
+pid.submit().result()`;
     expect((await lines('flaky', code)).filter((line) => line === 'JobFailed')).toHaveLength(3);
     const hintsOf = async (task_id: string): Promise<unknown[]> =>
       (await suite.client.logs({ task_id, node_group: 'flaky' })).filter(({ text }) =>
@@ -170,7 +170,7 @@ threading.Thread(target=worker.run, daemon=True).start()
 print(naps.submit().result('2m'), asyncio.run(naps.submit().aresult(dt.timedelta(minutes=2))))
 print(*(Sleep(each).delay_ms for each in ('1s', '1.5m', '2h', '1d', '20ms', 2, dt.timedelta(seconds=3))))
 print(fails(lambda: Sleep('soon')))
-print(fails(lambda: app.client.wait(app.client.submit(node_group='nobody', timeout='1m')['instance_id'], '10ms')))`;
+print(fails(lambda: app.run(app.client.submit(node_group='nobody', timeout='1m')['instance_id']).result('10ms')))`;
     expect(await lines('durations', code)).toEqual([
       '3 3',
       '1000 90000 7200000 86400000 20 2000 3000',
@@ -236,7 +236,7 @@ later = later.using(fields=dict(retry_policy=dict(law='EXPONENTIAL'))).using(ret
 threading.Thread(target=app.worker(shards=True).run, daemon=True).start()
 first, second = parent.submit().result(), later.submit()
 print(second.is_duplicate, second.instance_id == first, fails(lambda: double.using(task_id='t').submit(1)))
-app.client.wait(shard.submit().instance_id)
+app.run(shard.submit().instance_id).result()
 print(sorted(shards))`;
     expect(await lines('options', code)).toEqual(having('True True LtsError: INVALID_ARGUMENT', '[0, 1, 2]'));
     expect((await suite.client.get({ task_id: 't', node_group: 'options' })).job).toMatchObject({
@@ -359,7 +359,7 @@ async def main():
     async with worker:
         run = await waits.asubmit()
         print(notes.get_nowait(), await notes.get(), loop.get_task_factory())
-    print(app.client.get(run.instance_id)['state'], *await asyncio.gather(run.aresult(0.1), return_exceptions=True))
+    print(run.status().state, *await asyncio.gather(run.aresult(0.1), return_exceptions=True))
     receiver = asyncio.create_task(app.areceive('loop', note))
     async with worker:
         print(await run.aresult(), await notes.get(), await notes.get())

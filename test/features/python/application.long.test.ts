@@ -90,7 +90,9 @@ async def main():
         page = Page(url='http://localhost/a', maxAge=dt.timedelta(minutes=5), price=decimal.Decimal('0.10'))
         assert pages.submit([page], page.url, 2).result() == [page]
         foreign = '{"given":[{"url":"http://localhost/","maxAge":"PT5M","price":12345678901234567890.10}]}'
-        print(app.client.run(node_group='neighbours', type='pages', payload=foreign)['message'])
+        run = app.run(app.client.submit(node_group='neighbours', type='pages', payload=foreign)['instance_id'])
+        run.result()
+        print(run.status().message)
         try: pages.submit([], depth=0)
         except TypeError as error: print(error)
         pages.submit([], key=p.SecretStr('a'))
@@ -237,7 +239,8 @@ assert (failed.status, [each.exception_class for each in failed.errors]) == ('FA
 assert 'attempt 3' in failed.errors[-1].traceback
 assert ended(asyncio.run(counts.aenqueue(unit='rows'))).return_value == '7 rows'
 assert [bill.get_result(each.id).status for each in waiting] == ['READY'] * 2
-assert (client.get(waiting[0].id)['job']['priority'], client.get(unknown)['state']) == (90, 'INSTANCE_STATE_READY')
+get = lambda id: client.call('AdminService/GetInstance', dict(instance_id=id))['instance']
+assert (get(waiting[0].id)['job']['priority'], get(unknown)['state']) == (90, 'INSTANCE_STATE_READY')
 for wrong in ('nonsense', unknown):
     try: assert not bill.get_result(wrong)
     except TaskResultDoesNotExist: pass

@@ -13,12 +13,12 @@ afterEach(() => suite.stop());
 const billing = `
 import sys, django
 django.setup()
-from light_task_scheduler import Client
+from light_task_scheduler import App, Client
 from shop.models import Invoice
 client, first, retries = Client(sys.argv[1]), int(sys.argv[2]), int(sys.argv[3])
 job = dict(node_group='shop', type='bill', max_retry_times=retries, retry_policy={'delay': '1ms'})
 for each in client.submit_many(dict(job, task_id=f'o{n}', payload_json=n) for n in range(first, first + 300)):
-    client.wait(each['instance_id'])
+    App(client, 'shop').run(each['instance_id']).result()
 new = Invoice.objects.filter(order__gte=first)
 print(new.count(), new.values('backend').distinct().count())`;
 

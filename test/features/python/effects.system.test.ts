@@ -82,7 +82,8 @@ except LtsError as error: say(error.instance_id); client.submit(node_group='rese
 
 it('a job can be cancelled while it is in the FailStore', async () => {
   const { json } = await lonelyGateway(join(suite.folder, 'lonely'));
-  const code = `print(client.cancel(client.submit(node_group='kept')['instance_id']))`;
+  const code = `from light_task_scheduler import App
+print(App(client, 'kept').run(client.submit(node_group='kept')['instance_id']).cancel())`;
   expect(await program(`client = Client('http://${json}')\n${code}`).result()).toMatch(/CANCEL_OUTCOME_/);
 });
 
@@ -265,7 +266,7 @@ def run(task): ledger.write('invoice'); worker.stop(); ${rest}`;
 it('a request id and a provisional id both name the first run', async () => {
   const first = await suite.client.submit({ node_group: 'resent', task_id: 't', request_id: 'order 1' });
   const lonely = await lonelyGateway(join(suite.folder, 'resent'));
-  const resend = program(`from light_task_scheduler import JobFailed
+  const resend = program(`from light_task_scheduler import App, JobFailed
 client = Client(['http://${lonely.json}', '${suite.consoleUrl}'], timeout=120)
 name = dict(node_group='resent', request_id='order 1')
 provisional = client.submit(**name)
@@ -273,7 +274,7 @@ input(provisional['outcome'])
 print(client.submit(**name)['instance_id'])
 print(client.get_by_request_id(**name)['instance_id'])
 print(*client.cancel_by_request_id(**name)['instance_ids'])
-try: client.wait(provisional['instance_id'])
+try: App(client, 'resent').run(provisional['instance_id']).result()
 except JobFailed as error: print(error.instance['instance_id'])`);
   await resend.says('STORED_LOCALLY');
   await lonely.kill();

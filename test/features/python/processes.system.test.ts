@@ -62,10 +62,9 @@ threading.Thread(target=time.sleep, args=(600,), name='listener', daemon=True).s
   );
 });
 
-it('the Python client returns an empty message, and warns of any number as a duration', async () => {
-  start('empty', 'worker.runner()(lambda task: None); worker.run()');
-  const run = (limit: string): Promise<string> =>
-    start('empty', `print(repr(client.run(node_group='empty', execution_timeout=${limit})['message']))`).result();
-  expect(await run(`'1h'`)).toBe("''\n");
-  expect(await run('360_000')).toContain('execution_timeout is milliseconds');
+it('the Python client warns of any number as a duration', async () => {
+  const submit = (limit: string): Promise<string> =>
+    start('empty', `client.submit(node_group='empty', execution_timeout=${limit})`).result();
+  expect(await submit(`'1h'`)).toBe('');
+  expect(await submit('360_000')).toContain('execution_timeout is milliseconds');
 });

@@ -49,7 +49,7 @@ describe('the Python library', () => {
       '',
     );
     expect(await types.result()).toContain('no issues found');
-    expect(readFileSync(join(pythonFolder, 'light_task_scheduler/_exchange.py'), 'utf8')).toContain(
+    expect(readFileSync(join(pythonFolder, 'light_task_scheduler/_version.py'), 'utf8')).toContain(
       `VERSION = "${version}"`,
     );
     expect(readFileSync(join(pythonFolder, 'pyproject.toml'), 'utf8')).toContain(`version = "${version}"`);
@@ -57,7 +57,7 @@ describe('the Python library', () => {
 
   it('runs the examples of the guide', async () => {
     const worker = python('-c', exampleOf('worker.py', suite.consoleUrl));
-    expect(await python('-c', exampleOf('submit.py', suite.consoleUrl)).result()).toBe('{"resized":2}\n');
+    expect(await python('-c', exampleOf('submit.py', suite.consoleUrl)).result()).toBe("{'resized': 2}\n");
     expect(await suite.lts('job', 'logs', '--task-id', 'album-7', '--group', 'py')).toContain('resizing b.png');
     worker.child.kill('SIGTERM');
     expect(await worker.result()).toBe('');
@@ -148,21 +148,22 @@ def fails(call):
     except (LtsError, JobFailed, TimeoutError) as error: print(getattr(error, 'reason', type(error).__name__))
 job = dict(task_id='t', node_group='calls', type='refuses')
 id = client.submit(**job, payload=b'\\xff', trigger_time=datetime.now(timezone.utc) + timedelta(hours=1))['instance_id']
-print(uuid.UUID(id).version, client.get(id)['job']['payload'])
-fails(lambda: client.wait(id, timeout=0))
-fails(lambda: client.run(**job))
-client.cancel(id)
-fails(lambda: client.wait(id))
-fails(lambda: client.run(**job))
+print(uuid.UUID(id).version, client.call('AdminService/GetInstance', dict(instance_id=id))['instance']['job']['payload'])
+run = App(client, 'calls').run
+fails(lambda: run(id).result(timeout=0))
+print(client.submit(**job)['outcome'])
+run(id).cancel()
+fails(run(id).result)
+fails(run(client.submit(**job)['instance_id']).result)
 fails(lambda: client.submit(**job, prority=1))
-fails(lambda: client.wait(new_id()))
+fails(run(str(uuid.uuid7())).result)
 worker = Worker(client, 'calls', lease=1)
 worker.runner()(print)
 fails(worker.run)`;
     expect((await python('-c', program, suite.consoleUrl).result()).trim().split('\n')).toEqual([
       '7 /w==',
       'TimeoutError',
-      'DUPLICATE_IGNORED',
+      'SUBMIT_OUTCOME_DUPLICATE_IGNORED',
       'JobFailed',
       'JobFailed',
       'INVALID_ARGUMENT',
@@ -202,11 +203,8 @@ client.submit(task_id='naive', node_group='forms', trigger_time=datetime(2099, 1
     ]);
   });
 
-  it('takes None for no delay, and names the id when it gets a whole result', async () => {
-    const output = await printed(`
-result = client.submit(node_group='hurried', delay=None)
-for call in client.wait, client.get, client.cancel: print(fails(lambda: call(result)).message)`);
-    expect(output).toBe('instance_id is a dict; give result["instance_id"]\n'.repeat(3));
+  it('takes None for no delay', async () => {
+    await printed(`client.submit(node_group='hurried', delay=None)`);
     expect(await suite.client.counts('hurried')).toMatchObject({ ready: 1 });
   });
 
@@ -236,10 +234,14 @@ while fails(lambda: Client(urls, timeout=1).submit(node_group='a')).reason == 'U
     pythonWorker({ client: { url: suite.consoleUrl, namespace: 'test' }, group: 'shop' });
     const output = await printed(`
 own = Client(sys.argv[1], namespace='test')
-print(own.run(node_group='shop', type='async')['job']['node_group'])
+run = App(own, 'shop').run
+job_of = lambda reply: own.call('AdminService/GetInstance', dict(instance_id=reply['instance_id']))['instance']['job']
+plain = own.submit(node_group='shop', type='async')
+run(plain['instance_id']).result()
+print(job_of(plain)['node_group'])
 flow = own.submit(node_group='shop', delay='1h', workflow=dict(steps=[dict(name='a', job=dict(node_group='far'))]))
-print(own.get(flow['instance_id'])['job']['workflow']['steps'][0]['job']['node_group'])
-print(fails(lambda: own.cancel(client.submit(node_group='shop')['instance_id'])).reason)`);
+print(job_of(flow)['workflow']['steps'][0]['job']['node_group'])
+print(fails(run(client.submit(node_group='shop')['instance_id']).cancel).reason)`);
     expect(output).toBe('test:shop\ntest:far\nINSTANCE_NOT_FOUND\n');
   });
 

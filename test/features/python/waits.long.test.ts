@@ -7,7 +7,7 @@ import { type Program, python } from '../../harness/libraries/programs.js';
 
 /** `calls` has the method, the number of runs and the start of each call that a wait has made. */
 const head = (server: Server, group: string): string => `
-import asyncio, os, threading, time
+import asyncio, os, threading, time, uuid
 from light_task_scheduler import *
 calls = []
 class Counting(Client):
@@ -66,14 +66,14 @@ import logging, warnings; logging.disable(); warnings.simplefilter('ignore', Dep
 wait_in_background(submit(0, trigger_time=4_000_000_000_000))
 work()
 ended = submit(7)
-print(ended.result(), ended.result(0), fails(submit('x').result), *(fails(lambda: client.wait(each)) for each in (new_id(), 'x', None)))
-print(fails(lambda: Client(url, namespace='other').wait(submit(0, trigger_time=4_000_000_000_000).instance_id)))
+print(ended.result(), ended.result(0), fails(submit('x').result), *(fails(lambda: app.run(each).result()) for each in (str(uuid.uuid7()), 'x', None)))
+print(fails(lambda: App(Client(url, namespace='other'), 'own').run(submit(0, trigger_time=4_000_000_000_000).instance_id).result()))
 if not os.fork():
     print(submit(8).result()); os._exit(0)
 os.wait()
 print(submit(9).result())`;
     expect(await start('own', code).result()).toBe(
-      '7 7 JobFailed INSTANCE_NOT_FOUND INVALID_ARGUMENT INVALID_ARGUMENT\nINSTANCE_NOT_FOUND\n8\n9\n',
+      '7 7 JobFailed INSTANCE_NOT_FOUND INVALID_ARGUMENT TypeError\nINSTANCE_NOT_FOUND\n8\n9\n',
     );
   });
 
@@ -134,12 +134,12 @@ it('the waits of Python interrupt a poll over TLS, in a namespace of which the t
 import threading, time
 from light_task_scheduler import *
 client = Client('https://${server.addresses.json}', access='${access}', namespace='test')
-idle, ended = (client.submit(node_group='mails')['instance_id'] for _ in range(2))
-client.cancel(ended)
-threading.Thread(target=client.wait, args=(idle,), daemon=True).start()
+idle, ended = (App(client, 'mails').run(client.submit(node_group='mails')['instance_id']) for _ in range(2))
+ended.cancel()
+threading.Thread(target=idle.result, daemon=True).start()
 for _ in range(3):
     time.sleep(0.3)
-    try: client.wait(ended)
+    try: ended.result()
     except JobFailed as error: print(error.instance['state'])`;
   expect(await python('-c', code).result()).toBe('INSTANCE_STATE_CANCELLED\n'.repeat(3));
 });

@@ -31,7 +31,7 @@ class Run(Generic[Result]):
 
     def result(self, timeout: Duration | None = None) -> Result:
         """Waits for the return value. Raises JobFailed, or TimeoutError after the timeout."""
-        return self._result_of(once_arrived(self.instance_id, lambda: self._client.wait(self.instance_id, timeout)))
+        return self._result_of(once_arrived(self.instance_id, lambda: self._client._wait(self.instance_id, timeout)))
 
     async def aresult(self, timeout: Duration | None = None) -> Result:
         def wait() -> asyncio.Future[Json]:
@@ -47,7 +47,7 @@ class Run(Generic[Result]):
         return await off_loop(self.status)
 
     def cancel(self) -> Json:
-        return once_arrived(self.instance_id, lambda: self._client.cancel(self.instance_id))
+        return once_arrived(self.instance_id, lambda: self._client._cancel(self.instance_id))
 
     async def acancel(self) -> Json:
         return await off_loop(self.cancel)

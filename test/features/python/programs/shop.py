@@ -40,7 +40,7 @@ def pid() -> int:
 
 @app.job("cancels")
 def cancels(catches: bool) -> str:
-    app.client.cancel(current_job().instance_id)
+    app.run(current_job().instance_id).cancel()
     try:
         while True:
             current_job().check_stop()
