@@ -313,7 +313,7 @@ def marks(task):
     expect([stateOf(ended), ended.attempt]).toEqual(['FAILED', 2]);
     expect(ended.message).toMatch(/wait_for_parts.*worker of 0\.25\.0.*What you must do/);
     expect(worker.output).not.toContain('began 2');
-    expect(await suite.lts('job', 'get', ended.instance_id, '-o', 'json')).toContain('lts.replay 2');
+    expect(await suite.lts('job', 'get', ended.instance_id, '-o', 'json')).toContain('"checkpoint": "7"');
   });
 
   it('a backlog needs a bounded number of threads also if parts have the type of their run', async () => {

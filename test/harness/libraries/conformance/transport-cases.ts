@@ -45,7 +45,7 @@ async function loseHostName(stage: Stage): Promise<void> {
 
 async function meetOlderServer(stage: Stage, upgrade: () => Promise<void>): Promise<void> {
   const message = /the server at \S+ is older than this .*upgrade the JobTrackers, then the gateways/;
-  await stage.submitByProgram('refused', '"type":"echo"', { exitCode: 3 });
+  await stage.submitByProgram('refused', '"type":"echo","payload":"a"', { exitCode: 3 });
   expect(stage.output).toMatch(/^refused OLDER_TRACKER: /m);
   expect(stage.output).toMatch(message);
   stage.output = '';
