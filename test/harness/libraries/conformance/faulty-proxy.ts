@@ -7,11 +7,15 @@ import { buffer } from 'node:stream/consumers';
 import { status } from '@grpc/grpc-js';
 import { unaryMethods } from '../../../../shared/json-api/methods.js';
 
-/** `drop` passes calls on and loses their replies, `hang` never answers, and a number is the proxy's own status. */
+/**
+ * `drop` passes calls on and loses their replies, except that of the check which precedes them. `hang` never answers, and a
+ * number is the proxy's own status.
+ */
 export type Fault = 'drop' | 'hang' | 404 | 413 | 500 | 503;
 
 /** One unary call, in either protocol. */
 interface Call {
+  path: string | undefined;
   body: Readable;
   /** Passes the call on, and resolves with a function that sends the reply. */
   forward(body: Buffer): Promise<() => void>;
@@ -52,6 +56,7 @@ export class FaultyProxy {
   async #serve(call: Call): Promise<void> {
     try {
       const body = await buffer(call.body.iterator({ destroyOnReturn: false }));
+      if (this.fault === 'drop' && call.path === checkPath) return (await call.forward(body))();
       const fault = body.length > this.maxBodyBytes ? 413 : this.fault;
       if (fault !== undefined) this.hits++;
       if (fault === 'hang') return;
@@ -75,6 +80,7 @@ export class FaultyProxy {
       if (this.isOlder && request.url === checkPath)
         return void response.writeHead(501, { 'lts-reason': 'UNSUPPORTED' }).end('{}');
       void this.#serve({
+        path: request.url,
         body: request,
         refuse: (status) => response.writeHead(status, { 'content-type': 'text/html' }).end(page),
         abort: () => response.destroy(),
@@ -103,6 +109,7 @@ export class FaultyProxy {
       if (!unaryMethods.has(headers[':path'] ?? '')) return relayStream(stream, upstream.request(headers));
       const abort = (): void => void stream.destroy(new Error('dropped'));
       void this.#serve({
+        path: headers[':path'],
         body: stream.on('error', () => undefined),
         abort,
         refuse: (status) => {
