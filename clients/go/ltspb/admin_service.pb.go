@@ -652,7 +652,7 @@ type ListInstancesRequest struct {
 	// Returns failed_steps and skipped_steps.
 	WithSteps bool `protobuf:"varint,19,opt,name=with_steps,json=withSteps,proto3" json:"with_steps,omitempty"`
 	// limit_key under which the instances run. Empty means any. Like `text`, it has no index: a call reads up to 20,000
-	// instances that match the other fields. Older servers ignore it, so check all_filters_applied.
+	// instances that match the other fields.
 	LimitKey string `protobuf:"bytes,20,opt,name=limit_key,json=limitKey,proto3" json:"limit_key,omitempty"`
 	// Lists only failed runs whose failure has this state. It has no index either, and the same check applies.
 	FailureState FailureState `protobuf:"varint,21,opt,name=failure_state,json=failureState,proto3,enum=ltspb.FailureState" json:"failure_state,omitempty"`
@@ -868,7 +868,7 @@ type ListInstancesResponse struct {
 	// Progress of the search, set in a short page that another page follows: all instances accepted after this time
 	// have been searched. In milliseconds since 1970 UTC.
 	SearchedAfter int64 `protobuf:"varint,3,opt,name=searched_after,json=searchedAfter,proto3" json:"searched_after,omitempty"`
-	// True if `text` was given and applied. Older servers ignore it and return all instances.
+	// True if `text` was given and applied.
 	Filtered bool `protobuf:"varint,4,opt,name=filtered,proto3" json:"filtered,omitempty"`
 	// True if limit_key, failure_state, in_backoff or min_duration was given and applied.
 	AllFiltersApplied *bool `protobuf:"varint,5,opt,name=all_filters_applied,json=allFiltersApplied,proto3,oneof" json:"all_filters_applied,omitempty"`

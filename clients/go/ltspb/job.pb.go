@@ -2328,8 +2328,7 @@ type Rerun struct {
 	SucceededSteps []string `protobuf:"bytes,2,rep,name=succeeded_steps,json=succeededSteps,proto3" json:"succeeded_steps,omitempty"`
 	// Steps that do not run. Steps that wait for their success do not run either.
 	SkippedSteps []string `protobuf:"bytes,3,rep,name=skipped_steps,json=skippedSteps,proto3" json:"skipped_steps,omitempty"`
-	// Failed optional steps that go on with their saved work, although later steps have run. Those run again. Older
-	// workers ignore it, and keep the failure.
+	// Failed optional steps that go on with their saved work, although later steps have run. Those run again.
 	ResumedSteps  []string `protobuf:"bytes,1000,rep,name=resumed_steps,json=resumedSteps,proto3" json:"resumed_steps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2950,10 +2949,9 @@ type Parent struct {
 	// unknown. A part that another part adds gets the number of that one. See `ended_wait` of GetInstanceRequest. Not set
 	// in jobs that are handed out.
 	WaitNumber int32 `protobuf:"varint,1001,opt,name=wait_number,json=waitNumber,proto3" json:"wait_number,omitempty"`
-	// Internal. A label by which a worker library recognizes the durable step that has added the part: up to 32 of 0-9
-	// a-f and the dot. The first value is kept. A part that another part adds gets the label of that one. Not set in jobs
-	// that are handed out. It may be "batch:" and the name of a batch, which lists show even without with_jobs: see
-	// ReadBatch. A part sends "0" with a part that has no name, which is refused in a batch.
+	// Internal. "batch:" and the name of the part's batch, which lists show even without with_jobs: see ReadBatch. Or a
+	// label of the worker library: up to 32 of 0-9 a-f and the dot. The first value is kept. A part that another part
+	// adds gets the origin of that one, and is refused if it sends "0" into a batch. Not set in jobs that are handed out.
 	Origin        string `protobuf:"bytes,1002,opt,name=origin,proto3" json:"origin,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -420,7 +420,7 @@ type ReadBatchResponse struct {
 	EndCause EndCause `protobuf:"varint,7,opt,name=end_cause,json=endCause,proto3,enum=ltspb.EndCause" json:"end_cause,omitempty"`
 	// With has_more: the number of further parts that the worker may give now.
 	Room int32 `protobuf:"varint,8,opt,name=room,proto3" json:"room,omitempty"`
-	// In the reply to an empty `batch`: true if all JobTrackers know max_parallel and parts with Parent.step.
+	// True in the reply to an empty `batch`.
 	HasJobParts   bool `protobuf:"varint,9,opt,name=has_job_parts,json=hasJobParts,proto3" json:"has_job_parts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1183,8 +1183,7 @@ type CancelJobResponse struct {
 	Outcome CancelOutcome `protobuf:"varint,1,opt,name=outcome,proto3,enum=ltspb.CancelOutcome" json:"outcome,omitempty"`
 	// Ids of the affected instances, at most 1,000.
 	InstanceIds []string `protobuf:"bytes,2,rep,name=instance_ids,json=instanceIds,proto3" json:"instance_ids,omitempty"`
-	// Total number of affected instances, excluding those that `more` refers to. 0 if the cancel is stored locally or an
-	// older tracker replied.
+	// Total number of affected instances, excluding those that `more` refers to. 0 if the cancel is stored locally.
 	InstanceCount int64 `protobuf:"varint,3,opt,name=instance_count,json=instanceCount,proto3" json:"instance_count,omitempty"`
 	// True if there were too many instances to end before this reply. The others end soon after it, and none of them
 	// starts.

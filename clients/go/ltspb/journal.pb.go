@@ -202,7 +202,7 @@ type SendMessageResponse struct {
 	// True if the run had a message with this name and id already. That one counts. With `passes_messages`, so does one
 	// of the 20 runs of its task before it.
 	Duplicate bool `protobuf:"varint,2,opt,name=duplicate,proto3" json:"duplicate,omitempty"`
-	// True if the request had `job_type`. Older servers ignore that field, and leave this one unset.
+	// True if the request had `job_type`.
 	HasCheckedType *bool `protobuf:"varint,3,opt,name=has_checked_type,json=hasCheckedType,proto3,oneof" json:"has_checked_type,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache

@@ -622,7 +622,6 @@ type TriggerScheduleRequest struct {
 	// the newest run that you have seen, or 1, so that two callers start one run.
 	UnlessRunAfter int64 `protobuf:"varint,7,opt,name=unless_run_after,json=unlessRunAfter,proto3" json:"unless_run_after,omitempty"`
 	// Makes the run a sample, which closes no period although it has a scheduled_time. It needs a payload or parameters.
-	// Older servers would ignore this and close the period, so first require `sample` in the reply of PreviewTrigger.
 	Sample        bool `protobuf:"varint,9,opt,name=sample,proto3" json:"sample,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -935,8 +934,7 @@ type ApplyDefinitionsRequest struct {
 	// and has no schedule, and a refusal if it cannot be applied.
 	Unowned bool `protobuf:"varint,9,opt,name=unowned,proto3" json:"unowned,omitempty"`
 	// Writes only the fields of a schedule whose declaration has changed since it was last applied, and deletes no
-	// suspended schedule. `force` overrides it. Older servers ignore it, so first check knows_keep_edits of
-	// ListAppliedGroups.
+	// suspended schedule. `force` overrides it.
 	KeepEdits     bool `protobuf:"varint,10,opt,name=keep_edits,json=keepEdits,proto3" json:"keep_edits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1257,9 +1255,9 @@ type ListAppliedGroupsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The groups in which the caller may apply definitions, sorted by name.
 	Groups []*AppliedGroup `protobuf:"bytes,1,rep,name=groups,proto3" json:"groups,omitempty"`
-	// Internal. True if all JobTrackers and the gateway know `undoes` of failure handlers. Older servers would drop it.
+	// Internal. Always true.
 	KnowsUndoes bool `protobuf:"varint,2,opt,name=knows_undoes,json=knowsUndoes,proto3" json:"knows_undoes,omitempty"`
-	// True if all JobTrackers and the gateway know keep_edits.
+	// Internal. Always true.
 	KnowsKeepEdits bool `protobuf:"varint,3,opt,name=knows_keep_edits,json=knowsKeepEdits,proto3" json:"knows_keep_edits,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
