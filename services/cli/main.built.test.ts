@@ -140,9 +140,18 @@ const adminService = {
     next_page_token: request.page_token === '' ? 'p' : '',
   })),
   ListLogs: handlers.unary((request: ListLogsRequest__Output) => ({
-    lines: [
-      { attempt: 1, at: 1_700_000_000_000, level: 'LOG_LEVEL_WARN' as const, text: `page ${request.page_token}` },
-    ],
+    lines:
+      request.page_token === 'end'
+        ? []
+        : [
+            {
+              attempt: 1,
+              at: 1_700_000_000_000,
+              level: 'LOG_LEVEL_WARN' as const,
+              text: `page ${request.page_token}`,
+              cursor: request.page_token === '' ? 'two' : 'end',
+            },
+          ],
     next_page_token: request.page_token === '' ? 'two' : '',
   })),
   ExplainInstance: handlers.unary((request: { instance_id: string }) =>

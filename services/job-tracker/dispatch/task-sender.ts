@@ -95,7 +95,7 @@ export class TaskSender {
   /** Writes a task at once, or after the reads that it needs. A plain job needs none. */
   #send(worker: Worker, session: WorkerSession, execution: Execution, { job, state }: TaskContent): void {
     const { groups, directory } = this.#deps;
-    // Workers before 0.23.0 would take a mark for a part of the checkpoint.
+    // A worker without this tag would take a mark for a part of the checkpoint.
     const hidesMarks = state !== undefined && !worker.tags.has(keptEndingsTag);
     const own = { job, state: hidesMarks ? { ...state, checkpoint: withoutMarks(state.checkpoint) } : state };
     const completing = this.#complete(execution, own);

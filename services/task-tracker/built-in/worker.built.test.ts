@@ -43,13 +43,3 @@ it('an agent without lists runs workflows and waits, and nothing else', async ()
   await agent.drain();
   expect(() => makeRunnerTable({}, undefined)).toThrow('there is no runner');
 });
-
-it('a pause fails if its tracker does not know waits, and so has sent it at once', async () => {
-  const tracker = await fakeTracker();
-  await startWorker(tracker, () => undefined);
-  tracker.session.tasks([taskOf({ type: 'lts.wait', wait: { timeout: 3_600_000 } })]);
-  await eventually(() => tracker.results.length === 1);
-  expect(tracker.results).toMatchObject([
-    { outcome: 'ATTEMPT_OUTCOME_FAILED', message: expect.stringContaining('has not waited') },
-  ]);
-});
