@@ -8,7 +8,7 @@ import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { hashedTaskIds } from '../../../shared/job/names/hashed-names.js';
 import { isTaskId } from '../../../shared/job/names/name-rule.js';
 import { olderTaskIdForm } from '../../../shared/job/names/older-names.js';
-import { originalTaskId, typedHashForm } from '../../../shared/job/names/shown-task-id.js';
+import { originalTaskId, shownTaskId, typedHashForm } from '../../../shared/job/names/shown-task-id.js';
 import type { WithStatus } from '../store/status-store.js';
 
 type Store = WithStatus<'findLiveTasks'>;
@@ -37,6 +37,11 @@ export function otherIdsOf(job: Job__Output): string[] {
   return isTaskId(job.task_id) ? hashedTaskIds(job.task_id) : [];
 }
 
+/** Returns a name that is the same for both ids of a task. Undefined if it can have only one id. */
+export function commonNameOf(job: Job__Output): string | undefined {
+  return otherIdsOf(job).length > 0 ? `${job.node_group} ${shownTaskId(job)}` : undefined;
+}
+
 /**
  * Finds the stored ids of the tasks that jobs of one group name. It reads the store once, or not at all.
  *
@@ -56,7 +61,11 @@ export async function findStoredIds(
   }
   const ids = [...others].flatMap(([taskId, more]) => (more.length === 0 ? [] : [taskId, ...more]));
   const live = new Set(ids.length === 0 ? [] : await status.findLiveTasks(nodeGroup, ids.filter(isTaskId)));
-  return (taskId) => [taskId, ...(others.get(taskId) ?? [])].find((id) => live.has(id) || declared.has(id)) ?? taskId;
+  const storedId: StoredId = (taskId) =>
+    [taskId, ...(others.get(taskId) ?? [])].find((id) => live.has(id) || declared.has(id)) ?? taskId;
+  // If both ids of a task come together, the first job decides.
+  for (const job of jobs) live.add(storedId(job.task_id));
+  return storedId;
 }
 
 /** Returns the fields of a job that differ with the stored ids of its tasks, or undefined if none does. */

@@ -3,7 +3,7 @@
  * look-up gives jobs the ids under which their tasks are stored (`hashed-tasks.ts`).
  *
  * Order: a batch with request ids waits for one read. Later batches of its groups wait behind it, so jobs keep their
- * order. It also waits for the replies to earlier batches with one of its request ids, so that the read finds those.
+ * order. It also waits for the replies to earlier batches with one of its request ids or tasks, so that the read finds those.
  *
  * Failure: the read is no fence. If another owner stores the request id after it, the store refuses the job
  * (store/request-store.ts), and a second read gives the answer.
@@ -21,7 +21,14 @@ import type { RequestRow } from '../store/request-store.js';
 import type { WithStatus } from '../store/status-store.js';
 import { type Admission, batchJobs } from './admission.js';
 import { refusal, toFirstAnswer } from './answers.js';
-import { findStoredIds, mayNameHashedTask, otherIdsOf, renamedBytes, renamedFields } from './hashed-tasks.js';
+import {
+  commonNameOf,
+  findStoredIds,
+  mayNameHashedTask,
+  otherIdsOf,
+  renamedBytes,
+  renamedFields,
+} from './hashed-tasks.js';
 import { contentHashOf, requestKeyOf } from './request-key.js';
 
 export interface RequestIdDeps {
@@ -44,7 +51,7 @@ export class RequestIds {
   readonly #deps: RequestIdDeps;
   /** By group: settles when its last waiting batch has reached the admission. */
   readonly #turns: Waits = new Map();
-  /** By request key: settles when its last batch has its reply. */
+  /** By request key, and by the common name of a task with two ids: settles when its last batch has its reply. */
   readonly #replies: Waits = new Map();
 
   constructor(deps: RequestIdDeps) {
@@ -59,7 +66,9 @@ export class RequestIds {
       return admission.submit(jobs, isLate);
     const sent = jobs.map((bytes) => read(bytes, isLate));
     const groups = new Set(sent.flatMap(({ job }) => job?.node_group ?? []));
-    const keys = new Set(sent.flatMap(({ key }) => key ?? []));
+    const keys = new Set(
+      sent.flatMap(({ key, job }) => [key, job && commonNameOf(job)]).filter((key) => key !== undefined),
+    );
     const lookedUp = after(this.#replies, keys).then(() => Promise.all([this.#answerStored(sent), this.#rename(sent)]));
     const turn = Promise.allSettled([after(this.#turns, groups), lookedUp]).then(() => lookedUp);
     const replies = turn.then(() => this.#admit(sent, isLate));

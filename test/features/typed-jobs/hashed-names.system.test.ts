@@ -66,6 +66,18 @@ it('the hash from a client of 0.25.0 is a duplicate of a live run under the text
   expect(ran).toEqual([tenant]);
 });
 
+it.each([
+  ['hash', 'text'],
+  ['text', 'hash'],
+] as const)('the %s and then the %s of a task run once if they come together', async (...order) => {
+  const { lts, ran } = await withWorker();
+  const text = digest.job(tenant, { delay: '1h' });
+  const jobs = { text, hash: { ...digest.job(tenant, { delay: '1h' }), task_id: hash, original_task_id: tenant } };
+  await Promise.all(order.map((form) => lts.client.submit(jobs[form])));
+  await lts.advance('2h');
+  expect(ran).toHaveLength(1);
+});
+
 it.each(['submit', 'put', 'apply'] as const)(
   'a schedule under a hash fires once after a %s of its text',
   async (way) => {
