@@ -77,7 +77,8 @@ const dialects: Record<Dialect, DialectParts> = {
     elements: 'json_array_elements(CAST(? AS json)) WITH ORDINALITY AS list (value, key)',
     insertIfNew: (rest) => `INSERT ${rest} ON CONFLICT DO NOTHING`,
     tables: `SELECT CAST(relname AS text) AS name, nullif(CAST(CAST(relnamespace AS regnamespace) AS text), 'public') AS schema
-      FROM pg_class WHERE oid IN (to_regclass('lts_submit'), to_regclass('lts_outbox'))`,
+      FROM pg_class WHERE oid IN (to_regclass('lts_submit'), to_regclass('lts_outbox'))
+      AND (relname = 'lts_submit' OR has_table_privilege(oid, 'SELECT'))`,
   },
   mysql: {
     schema: [

@@ -88,7 +88,8 @@ export const resendRows: ClientHandler<ValuesOf<typeof outboxResendOptions>> = (
 /** lts outbox move: brings the rows of lts_outbox to lts_submit. */
 export const moveRows: ClientHandler<ValuesOf<typeof databaseSettings>> = ({ options, output }) =>
   withDatabase(options, async (database) => {
-    const moved = (await findOutbox(database)).hasOldTable ? await moveOldRows(database) : 0;
+    await findOutbox(database);
+    const moved = await moveOldRows(database);
     output.data({ moved }, () => `moved ${counted(moved, 'row')} from lts_outbox to lts_submit`);
     return 'ok';
   });
