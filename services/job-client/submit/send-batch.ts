@@ -130,13 +130,14 @@ async function onCallError(
   jobs: PendingJob[],
   error: LtsError,
 ): Promise<Remainder> {
+  if (tokenReasons.has(error.reason) || error.reason === 'OLDER_TRACKER')
+    return { jobs, progress: false, isFinal: true, why: error };
   if (isTransient(error.reason)) {
     if (error.reason !== 'NOT_OWNER') search.failed(address, error.reason);
     const groups = error.reason === 'NOT_OWNER' ? new Set(jobs.map((job) => job.nodeGroup)) : new Set<string>();
     const followed = [...groups].map((nodeGroup) => search.follow(nodeGroup, address, error.owner ?? ''));
     return { jobs, progress: followed.length > 0 && followed.every(Boolean), why: error };
   }
-  if (tokenReasons.has(error.reason)) return { jobs, progress: false, isFinal: true, why: error };
   // The call is refused because of one of its jobs: only that one gets the error.
   if (jobs.length > 1 && singleJobCodes.has(reasons[error.reason].code)) {
     if (search.isOver) return { jobs, progress: false, why: error };

@@ -76,7 +76,7 @@ it('a server without CheckProtocol gets no call of the library or of the command
     if (!rpc.startsWith('ProtocolService/')) server.addService({ rpc: method }, { rpc: () => void called.push(rpc) });
   const address = `127.0.0.1:${await listen(server, '127.0.0.1', 0)}`;
   onTestFinished(() => server.forceShutdown());
-  const client = new JobClient({ gateway: address, submitTimeout: 500 });
+  const client = new JobClient({ gateway: address, submitTimeout: 3_600_000 });
   onTestFinished(() => client.close());
   const refusal = { reason: 'OLDER_TRACKER', message: expect.stringContaining(`the server at ${address} is older`) };
 
