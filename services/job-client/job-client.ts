@@ -354,7 +354,8 @@ export class JobClient {
 
   /**
    * Runs ended jobs of a group again: one by `instance_id`, or a page of matching jobs. Call again with `page_token`
-   * until `next_page_token` is empty. Each ended run is repeated at most once, so you can repeat the call.
+   * until `next_page_token` is empty. Each ended run is repeated at most once, so you can repeat the call. A run
+   * that has not succeeded keeps the work that is done, unless `from_start` is set.
    */
   async retry(request: RunRetry): Promise<RetryJobsResponse__Output> {
     return retryRuns(this.#open, request);

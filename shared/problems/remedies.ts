@@ -13,8 +13,8 @@ const slow: Remedy = [
   '该运行仍在写日志，请等它结束。若它总是需要这么久，请让它报告进度，或给它留出更多时间',
 ];
 const failed: Remedy = [
-  'Fix the cause, then retry the failed runs with --only-failed, which keeps their finished work',
-  '排除原因后用 --only-failed 重试失败的运行，已完成的工作会保留',
+  'Fix the cause, then retry the failed runs, which keeps their finished work',
+  '排除原因后重试失败的运行，已完成的工作会保留',
 ];
 const late: Remedy = [
   'Use lts job explain to see why a run waits. Then add workers, raise the limit, or cancel a run that hangs',

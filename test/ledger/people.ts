@@ -94,7 +94,7 @@ export class People {
       if (!outcome.endsWith('DUPLICATE_IGNORED')) ledger.write('again', root.name);
     };
     const acts: Record<Action, () => Promise<unknown>> = {
-      retry: async () => last && this.#retry({ node_group: 'a', instance_id: last }),
+      retry: async () => last && this.#retry({ node_group: 'a', instance_id: last, from_start: true }),
       retryFailed: async () =>
         ledger.entries.some(({ subject }) => subject === last) &&
         this.#retry({ node_group: 'a', instance_id: last ?? '', only_failed: true }),
@@ -102,8 +102,7 @@ export class People {
         // Whether an urgent job passes one that is retried just before it would depend on the timing.
         const key = { node_group: 'a', limit_key: 'ordered' };
         await client.limits.setKey({ ...key, paused: true });
-        for (const node_group of ['b', 'a'])
-          await this.#retry({ node_group, states: ['INSTANCE_STATE_FAILED'], only_failed: true });
+        for (const node_group of ['b', 'a']) await this.#retry({ node_group, states: ['INSTANCE_STATE_FAILED'] });
         await client.limits.setKey({ ...key, paused: false });
       },
       cancel: () => client.cancel(run).then(() => ledger.write('stopped', root.name)),
@@ -123,7 +122,7 @@ export class People {
     this.#ledger.isRepaired = true;
     for (const { outcome, instance } of (await this.#client.retry(request)).jobs)
       if (outcome === 'RETRY_OUTCOME_ACCEPTED')
-        this.#ledger.write(request.only_failed ? 'continued' : 'again', instance?.job?.task_id ?? '');
+        this.#ledger.write(request.from_start ? 'again' : 'continued', instance?.job?.task_id ?? '');
   }
 }
 

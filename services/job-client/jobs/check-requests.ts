@@ -56,7 +56,10 @@ export interface JobFilter extends Omit<
 }
 
 /** Selects ended jobs to run again: one by its `instance_id`, or all that match the filter. */
-export interface JobRetry extends Omit<RetryJobsRequest, 'states' | 'ended_from' | 'ended_before' | 'payload'> {
+export interface JobRetry extends Omit<
+  RetryJobsRequest,
+  'states' | 'ended_from' | 'ended_before' | 'payload' | 'with_repaired'
+> {
   node_group: string;
   /** Final states of the jobs. Default FAILED and LOST. Required if there is neither an id nor another filter. */
   states?: EnumName<'INSTANCE_STATE', FinalName>[];
@@ -137,12 +140,13 @@ const eraseFields: Record<keyof EraseJobsRequest, FieldCheck> = {
   page_token: pageToken,
   dry_run: flag,
 };
-const retryFields: Record<Exclude<keyof RetryJobsRequest, '_payload'>, FieldCheck> = {
+const retryFields: Record<Exclude<keyof RetryJobsRequest, '_payload' | 'with_repaired'>, FieldCheck> = {
   ...eraseFields,
   cause: shortText,
   task_tracker: shortText,
   payload,
   only_failed: flag,
+  from_start: flag,
   skip_repaired: flag,
   force: flag,
   from_steps: listCheck(nameCheck, 1_000),
@@ -198,7 +202,11 @@ const selectorFields = [
 
 export function checkJobRetry(retry: RunRetry): RetryJobsRequest {
   refuseEmptySelectors(retry, 'run again');
-  return checkRequest(retry, retryFields);
+  const request: RetryJobsRequest = checkRequest(retry, retryFields);
+  // On the wire, false is the same as unset, which means true for both.
+  if (request.only_failed === false && !(request.from_steps ?? request.succeeded_steps ?? request.skipped_steps))
+    request.from_start ??= true;
+  return { ...request, with_repaired: request.skip_repaired === false };
 }
 
 export function checkErasure(erasure: RunErasure): EraseJobsRequest {

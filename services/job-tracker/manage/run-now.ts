@@ -36,10 +36,7 @@ export async function runNow(
   groupCheck(nodeGroup, 'node_group');
   const row = await requireRun(deps, nodeGroup, id);
   if (isFinal(row.state))
-    throw new LtsError(
-      'NOT_CHANGEABLE',
-      `run ${id} has ended; run it again with lts job retry ${id}, where --only-failed keeps the work that is done`,
-    );
+    throw new LtsError('NOT_CHANGEABLE', `run ${id} has ended; run it again with lts job retry ${id}`);
   if (isChangePart(row))
     throw new LtsError(
       'NOT_CHANGEABLE',

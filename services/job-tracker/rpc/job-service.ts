@@ -20,7 +20,6 @@ import { type BackoffDeps, runBackoffsNow } from '../manage/run-backoffs-now.js'
 import { runNow } from '../manage/run-now.js';
 import { dismissFailures, type DismissFailuresDeps } from '../problems/dismiss-failures.js';
 import { saveCheckpoint, signalJob } from '../manage/run-state.js';
-import { choosesSteps } from '../rerun/requests/rerun-of.js';
 import { toInstance } from '../status/instance-views.js';
 import { restKey } from '../manage/rest-key.js';
 import type { ShardLoads } from '../catalog/shard-loads.js';
@@ -101,7 +100,7 @@ async function retryJobs(
 ): Promise<ReplyOf<'JobService/RetryJobs'>> {
   const at = deps.clock.now();
   // The plan looks for a failure handler, so none may start after it.
-  if (request.only_failed || choosesSteps(request)) await deps.failureHandlers.pass();
+  if (!request.from_start) await deps.failureHandlers.pass();
   const {
     answers,
     nextToken,

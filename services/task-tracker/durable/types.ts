@@ -16,7 +16,7 @@ export type AsJson<T> = T extends { toJSON(): infer Json }
 
 /** The argument of a step's function. */
 export interface StepContext {
-  /** Idempotency key: a UUID, the same for each try and for a retry of the run with `only_failed`. */
+  /** Idempotency key: a UUID, the same for each try and for a retry of the run, unless that is `from_start`. */
   readonly key: string;
   /** Signal that aborts when the attempt should stop, and at the timeout of the step. */
   readonly signal: AbortSignal;

@@ -3,7 +3,7 @@ import type { JobContext } from '../run/job-context.js';
 import { earlierRuns } from './find-instance.js';
 
 /**
- * Returns a text that a run shares with the runs that it repeats with `only_failed`, as far as these are kept.
+ * Returns a text that a run shares with the runs that it repeats, as far as these are kept.
  *
  * @param otherId another run of the group, in place of that of the context
  */

@@ -79,6 +79,6 @@ function lostHookError(
 ): DoNotRetry {
   noteCause(signal, 'END_CAUSE_HOOK_CUT_OFF');
   return new DoNotRetry(
-    `a lost or interrupted attempt may have called the hook ${hook}, and on_worker_loss is FAIL; if attempt ${attempt} has had no effect, call it with "lts job retry ${instanceId} --only-failed --force"`,
+    `a lost or interrupted attempt may have called the hook ${hook}, and on_worker_loss is FAIL; if attempt ${attempt} has had no effect, call it with "lts job retry ${instanceId} --force"`,
   );
 }

@@ -100,7 +100,7 @@ function forgotten(signal: AbortSignal, { instance_id: id, node_group: group }: 
 /** The job's id has the time at which the proxy was added, and a full store refuses ids from before its oldest run. */
 function tooLate({ node_group: group }: JobRef): Outcome {
   return Outcome.failed(
-    `it has not run: it has waited for longer than the store keeps ended runs, so group ${group} refuses it; retry the run with --only-failed`,
+    `it has not run: it has waited for longer than the store keeps ended runs, so group ${group} refuses it; retry the run`,
   );
 }
 

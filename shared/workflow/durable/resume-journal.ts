@@ -43,7 +43,7 @@ export function resumeJournal(
   const reopened = isOwn ? [] : attempt.fromSteps;
   const unsaved = isOwn ? stored.unsaved : unsavedStepOf(stored);
   if (unsaved !== undefined && !reopened.includes(unsaved))
-    return { refusal: `${obstacleAt(stored, unsaved)}; to do so, retry this run with --only-failed --force` };
+    return { refusal: `${obstacleAt(stored, unsaved)}; to do so, retry this run with --force` };
   const changes = isOwn ? [] : changesForRetry(stored, reopened);
   const kept = new Map(stored.entries.map((entry) => [entry.name, { ...entry }]));
   for (const change of changes) applyRecord(kept, change);
@@ -81,7 +81,7 @@ function changesForRetry({ entries }: Journal, reopened: readonly string[]): Jou
 
 /** Returns the error of a run whose code goes on without a required step. */
 export function skippedStepText(name: string): string {
-  return `the runner goes on without step ${name}, which has run and may have undone earlier work; let the code reach it first, and retry with --only-failed`;
+  return `the runner goes on without step ${name}, which has run and may have undone earlier work; let the code reach it first, and retry the run`;
 }
 
 /**

@@ -81,7 +81,7 @@ export const jobCommands: CommandSet = {
     command({
       path: ['job', 'retry'],
       description:
-        'Retries a run that has ended, or all failed runs of a group that match the filters. Repeating the command does not retry the same run twice.',
+        'Retries a run that has ended, or all failed runs of a group that match the filters, and keeps the work that is done. Repeating the command does not retry the same run twice.',
       arguments: [{ ...instanceId, description: 'Id of the ended run. Or give filters for several runs.' }],
       options: retryOptions,
       examples: [

@@ -1,4 +1,4 @@
-import { bool, choice, duration, int, list, path, text, verbatim } from '../../../../shared/config/kinds.js';
+import { bool, choice, duration, int, list, negatable, path, text, verbatim } from '../../../../shared/config/kinds.js';
 import { failureStates, finalStates, runStates } from '../../../../shared/job/run-states.js';
 import { causeOption, group, taskId, time, runOptions } from '../../options/common-options.js';
 import { groupsOption } from '../../options/group-filter.js';
@@ -92,14 +92,21 @@ export const retryOptions = {
   payloadFile: { schema: path('file'), description: 'File with the new payload. Use - for standard input.' },
   limit: { schema: int({ min: 1 }), description: 'Maximum number of jobs to run again, oldest first.' },
   skipRepaired: {
+    schema: negatable(),
+    default: true,
+    description: 'With a filter: leaves out, and names, the failed runs of a schedule that has succeeded since.',
+  },
+  fromStart: {
     schema: bool(),
     default: false,
-    description: 'With a filter: leaves out the failed runs of a schedule that has succeeded since.',
+    description:
+      'Repeats everything, also the work that is done, with new idempotency keys. This is the default for a run that has succeeded.',
   },
   onlyFailed: {
     schema: bool(),
     default: false,
-    description: 'Keeps the work that is done: checkpoints, signals, and succeeded steps, shards and parts.',
+    description:
+      'Keeps the work that is done: checkpoints, signals, and succeeded steps, shards and parts. This is the default, except with a new payload and for a run that has succeeded.',
   },
   force: {
     schema: bool(),

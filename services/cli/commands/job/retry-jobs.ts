@@ -59,6 +59,7 @@ async function retryOne(id: string, { options, target, output }: ClientCall<Retr
     instance_id: id,
     dry_run: options.dryRun,
     only_failed: options.onlyFailed,
+    from_start: options.fromStart,
     force: options.force,
     from_steps: options.fromStep ?? [],
     succeeded_steps: options.succeededStep ?? [],
@@ -78,8 +79,7 @@ async function retryOne(id: string, { options, target, output }: ClientCall<Retr
     printPlan(output, { plan: output.isJson ? [] : retried.plan, warnings: [retried.message].filter(Boolean) });
   else printRetried(output, retried);
   if (options.dryRun) output.message('nothing was changed');
-  const keepsWork = options.onlyFailed || Boolean(options.fromStep ?? options.succeededStep ?? options.skipStep);
-  const next = `lts job retry ${retried.new_instance_id}${keepsWork ? ' --only-failed' : ''}`;
+  const next = `lts job retry ${retried.new_instance_id}${options.fromStart ? ' --from-start' : ''}`;
   if (retried.outcome === 'RETRY_OUTCOME_ALREADY_RETRIED')
     output.message(`it was already run again; to run it once more: ${next}`);
   if (retried.outcome === 'RETRY_OUTCOME_ALREADY_RETRIED' && payloadOf(options).payload !== undefined) {
@@ -133,8 +133,9 @@ function filterRequest({ options, repeated }: ClientCall<RetryOptions>): RetryJo
     ended_from: period.time_from,
     ended_before: period.time_before,
     dry_run: dryRun,
-    skip_repaired: options.skipRepaired,
+    with_repaired: !options.skipRepaired,
     only_failed: options.onlyFailed,
+    from_start: options.fromStart,
     force: options.force,
     ...payloadOf(options),
   };

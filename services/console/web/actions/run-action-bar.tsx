@@ -1,3 +1,4 @@
+import { type Signal, signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { shownTaskId } from '../../../../shared/job/names/shown-task-id.js';
@@ -5,7 +6,7 @@ import { readJournal } from '../../../../shared/workflow/journal.js';
 import { askAgain, RepeatWarning } from '../components/ask-again.js';
 import { ask } from '../components/dialog.js';
 import { PayloadField } from '../components/payload.js';
-import { cancelRuns, runAgain, runNow } from '../components/run-actions.js';
+import { AgainChoice, extentOf, cancelRuns, runAgain, runNow } from '../components/run-actions.js';
 import { isLive } from '../components/run-table.js';
 import { stateOf } from '../components/state.js';
 import { dismissRuns } from '../failures/dismiss.js';
@@ -95,19 +96,28 @@ function askRunNow(run: Run): void {
 /** Opens a dialog for a new payload, and runs the job again with it. */
 function askPayload(run: Run): void {
   const text = textOfBytes(fromBase64(run.job?.payload ?? ''));
-  const chosen = { text: text ?? '' };
+  const [chosen, isFromStart] = [{ text: text ?? '' }, signal(stateOf(run) === 'SUCCEEDED')];
   ask({
     title: t.withOtherPayload,
     body: (
       <>
-        <RepeatWarning run={run} />
         <PayloadEditor chosen={chosen} isBinary={text === undefined} />
-        <PlanOf read={() => readRetryPlan(run, {})} />
+        <PayloadExtent {...{ run, isFromStart }} />
       </>
     ),
     button: t.runAgain,
-    run: (force) => runAgain(run, { payload: toBase64(chosen.text), force }),
+    run: (force) => runAgain(run, { ...extentOf(isFromStart.value), payload: toBase64(chosen.text), force }),
   });
+}
+
+/** Asks whether the work that was done with the old payload is kept, and shows the plan for the answer. */
+function PayloadExtent({ run, isFromStart }: { run: Run; isFromStart: Signal<boolean> }): JSX.Element {
+  return (
+    <>
+      {stateOf(run) === 'SUCCEEDED' ? <RepeatWarning run={run} /> : <AgainChoice isFromStart={isFromStart} />}
+      <PlanOf key={String(isFromStart.value)} read={() => readRetryPlan(run, extentOf(isFromStart.value))} />
+    </>
+  );
 }
 
 function PayloadEditor({ chosen, isBinary }: { chosen: { text: string }; isBinary: boolean }): JSX.Element {

@@ -7,7 +7,7 @@ import { changeTexts } from '../texts/change-texts.js';
 import { t } from '../texts/texts.js';
 import { ask } from './dialog.js';
 import { nameWithPeriod } from './names.js';
-import { runAgain } from './run-actions.js';
+import { extentOf, runAgain } from './run-actions.js';
 import { stateOf } from './state.js';
 
 export function RepeatWarning({ run }: { run: Run }): JSX.Element {
@@ -18,7 +18,7 @@ export function RepeatWarning({ run }: { run: Run }): JSX.Element {
 export function askAgain(run: Run, isOnlyFailed: boolean): void {
   const [undone, isFromUndone] = [signal<string[]>([]), signal(true)];
   const fromSteps = computed(() => (isFromUndone.value ? undone.value : []));
-  const plan = readRetryPlan(run, { only_failed: isOnlyFailed });
+  const plan = readRetryPlan(run, extentOf(!isOnlyFailed));
   // If the plan cannot be read, the retry reports the error.
   plan.then(
     (rows) => (undone.value = undoneStepsIn(rows)),
@@ -30,7 +30,7 @@ export function askAgain(run: Run, isOnlyFailed: boolean): void {
     button: computed(() => (fromSteps.value.length > 0 ? t.rerun.fromSteps(fromSteps.value) : t.runAgain)),
     isDangerous: !isOnlyFailed,
     variant: fromSteps,
-    run: (force) => runAgain(run, { only_failed: isOnlyFailed, from_steps: fromSteps.value, force }),
+    run: (force) => runAgain(run, { ...extentOf(!isOnlyFailed), from_steps: fromSteps.value, force }),
   });
 }
 

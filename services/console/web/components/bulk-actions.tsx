@@ -53,7 +53,7 @@ async function findUnretried(chosen: readonly string[], which: FailedRunsFilter)
   let [skipped, since] = [0, Infinity];
   for (const group of await groupsFor(chosen))
     await eachPage(
-      { ...requestOf(which, group), only_failed: false, dry_run: true },
+      { ...requestOf(which, group), from_start: true, dry_run: true },
       ({ jobs = [], skipped: passed, at, warnings = [] }) => {
         for (const text of warnings) notify({ text, isBad: true });
         skipped += num(passed);

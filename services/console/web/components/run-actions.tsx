@@ -74,6 +74,13 @@ export async function runAgain(run: Run, change: Partial<Request<'JobService/Ret
   return noticeOf(jobs?.[0]);
 }
 
+type Extent = Pick<Request<'JobService/RetryJobs'>, 'from_start' | 'only_failed'>;
+
+/** Returns the fields of a retry that repeats everything, or only what has failed. */
+export function extentOf(isFromStart: boolean): Extent {
+  return isFromStart ? { from_start: true } : { only_failed: true };
+}
+
 /** The choice between going on from the failure, and repeating all. */
 export function AgainChoice({ isFromStart }: { isFromStart: Signal<boolean> }): JSX.Element {
   return (
@@ -106,14 +113,14 @@ export function runSeveralAgain(
     .filter(({ parent, job }) => !ids.has(parent ?? runNamedIn(job?.task_id ?? '')))
     .toSorted((a, b) => num(a.created_at) - num(b.created_at));
   const hasFailed = ({ state }: Run): boolean => state !== 'INSTANCE_STATE_SUCCEEDED';
-  const extentOf = (run: Run): { only_failed: boolean } => ({ only_failed: hasFailed(run) && !isFromStart.value });
+  const extentFor = (run: Run): Extent => extentOf(!hasFailed(run) || isFromStart.value);
   const force = signal(false);
   // Only these are forced. Another run may get a reason from the retry before it, such as one of the same period.
   const refused = new Set<Run>();
   const read: ReadPlans = async (take) => {
     refused.clear();
     for (const run of runs) {
-      const plan = await readRetryPlan(run, extentOf(run)).catch((error: unknown) => remark('NOTE', errorText(error)));
+      const plan = await readRetryPlan(run, extentFor(run)).catch((error: unknown) => remark('NOTE', errorText(error)));
       if (!take(run, plan)) return;
       if (plan.some((row) => row.force_reason)) refused.add(run);
     }
@@ -135,7 +142,7 @@ export function runSeveralAgain(
     run: async () => {
       const notices: Notice[] = [];
       for (const run of runs) {
-        const retried = runAgain(run, { ...extentOf(run), force: force.value && refused.has(run) });
+        const retried = runAgain(run, { ...extentFor(run), force: force.value && refused.has(run) });
         notices.push(await retried.catch((error: unknown) => ({ text: errorText(error), isBad: true })));
       }
       done();

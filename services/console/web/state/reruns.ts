@@ -45,8 +45,7 @@ export function requestOf(
     states: [...failedStates],
     ended_from: endedFrom,
     ended_before: endedBefore,
-    skip_repaired: true,
-    only_failed: isFromStart !== true,
+    from_start: isFromStart === true,
   };
 }
 

@@ -35,7 +35,7 @@ function requireOwnId(stored: InstanceRow | undefined, name: string, runId: stri
   if (stored.taskId === name) return;
   throw new LtsError(
     'INVALID_ARGUMENT',
-    `an earlier release has stored part ${stored.taskId} under its id; retry the run with --only-failed`,
+    `an earlier release has stored part ${stored.taskId} under its id; retry the run`,
   );
 }
 

@@ -308,7 +308,7 @@ function workWarning({ period, state, instance_id: id }: Work, chosen: string): 
   const fact = `the period of ${period} has had a run${id && ` (${id})`}${isHalfDone ? ' that may have done part of its work' : ''}`;
   if (period === chosen)
     return `${fact}, so this one may repeat ${isHalfDone ? 'that part' : 'its work, and that of any downstream schedules'}`;
-  const how = id ? `with "lts job retry ${id} --only-failed"` : 'by hand, since it is past the retention';
+  const how = id ? `with "lts job retry ${id}"` : 'by hand, since it is past the retention';
   return `${fact}, so this one is for the period of ${chosen}${isHalfDone ? `; finish the earlier run ${how}` : ''}`;
 }
 

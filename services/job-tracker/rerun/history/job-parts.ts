@@ -44,7 +44,7 @@ async function resultOf(store: ObstacleStore, part: InstanceRow): Promise<string
     if (await mayHaveDoneWork(store, id))
       throw new LtsError(
         'INVALID_ARGUMENT',
-        `a separate retry of this part has done some of its work; finish that retry first with "lts job retry ${reruns.at(-1)?.id} --only-failed"`,
+        `a separate retry of this part has done some of its work; finish that retry first with "lts job retry ${reruns.at(-1)?.id}"`,
       );
   }
   return undefined;

@@ -217,7 +217,7 @@ export class KnownResults {
     if (await someHasParts(this.#store, reruns))
       throw new LtsError(
         'INVALID_ARGUMENT',
-        `a separate retry of this part has added parts; finish that retry first with "lts job retry ${reruns.at(-1)?.id} --only-failed"`,
+        `a separate retry of this part has added parts; finish that retry first with "lts job retry ${reruns.at(-1)?.id}"`,
       );
     const saved = reruns.findLast(({ runState }) => runState?.checkpoint);
     return knownState(saved && (await stateLeftBy(saved, () => Promise.resolve(false))));

@@ -7,7 +7,7 @@ import type { Execution } from '../../queue/owned-groups.js';
 import { withRepeated } from '../../store/find-runs.js';
 
 const maxNames = 100;
-const byId = '"lts job retry ID --only-failed" unless another part has done its work';
+const byId = '"lts job retry ID" unless another part has done its work';
 const atWaitError = `the runner has left out partly done parts; make it add them before this wait, or finish each with ${byId}; then retry this run`;
 const atEndError = `it has left out partly done parts; finish each with ${byId}, and leave this run failed`;
 

@@ -40,9 +40,7 @@ export async function withdrawnRerun(
     const found = rows.find((each) => rerunIdOf(each) === id);
     const run = found && (await store.status.findInstance({ id: found.id }));
     if (!run || !(await hasStartedOver(store, run, row))) continue;
-    const advice = (await mayHaveDoneWork(store, id))
-      ? ''
-      : `; finish that one with "lts job retry ${run.id} --only-failed"`;
+    const advice = (await mayHaveDoneWork(store, id)) ? '' : `; finish that one with "lts job retry ${run.id}"`;
     return `run ${id} has started over, so it would repeat work that run ${run.id} has done${advice}`;
   }
   return undefined;

@@ -179,7 +179,7 @@ function skippedRows(
     ],
     [
       halfDone,
-      `skipped ${named(halfDone)} whose runs were interrupted or have done part of their work; check what they have done, then finish them with lts job retry --only-failed`,
+      `skipped ${named(halfDone)} whose runs were interrupted or have done part of their work; check what they have done, then finish them with lts job retry`,
     ],
   ]);
   return [...texts].flatMap(([times, text]) => list('UNCERTAIN', times, text));

@@ -104,10 +104,7 @@ async function changeSteps(deps: ChangeDeps, row: InstanceRow, request: Change):
     throw new LtsError('LOADING', `run ${id} has no worker at this moment; repeat the call`);
   const steps = await storedSteps(deps.store, row, job.rerun);
   if (steps.begun.has(timeoutPart))
-    throw new LtsError(
-      'NOT_CHANGEABLE',
-      `run ${id} has passed its total_timeout; retry it with --only-failed when it has ended`,
-    );
+    throw new LtsError('NOT_CHANGEABLE', `run ${id} has passed its total_timeout; retry it when it has ended`);
   let reply: ChangeWorkflowResponse = {};
   if (request.change === 'WORKFLOW_CHANGE_RELEASE')
     for (const hold of steps.holds.filter(({ ended_at: endedAt }) => endedAt === 0))

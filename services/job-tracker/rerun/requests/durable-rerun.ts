@@ -83,5 +83,7 @@ export function durableObstacles(journal: Journal | undefined): PlanRow[] {
 }
 
 function stepObstacle(journal: Journal, name: string | undefined): PlanRow[] {
-  return obstacle(name === unsavedStepOf(journal) ? 'REPEATS' : 'CHANGED', obstacleAt(journal, name));
+  const text = obstacleAt(journal, name);
+  if (name === unsavedStepOf(journal)) return obstacle('REPEATS', text);
+  return obstacle('CHANGED', text && `${text}; if it has, retry with --from-start`);
 }

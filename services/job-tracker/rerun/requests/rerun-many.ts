@@ -36,6 +36,7 @@ import { judgePlan } from './judge-plan.js';
 import { LaterRuns } from './later-runs.js';
 import { reviewRivals, RivalRuns, sampledWarning } from './rival-runs.js';
 import type { PastReruns } from './past-reruns.js';
+import { withExtent } from './rerun-extent.js';
 import { choosesSteps } from './rerun-of.js';
 import { rerunIdOf } from '../../store/rerun-id.js';
 import { taskOfStep } from '../../../../shared/workflow/step-elsewhere.js';
@@ -127,7 +128,7 @@ async function rerunByFilter(
     (before) => searches.run(() => store.status.listInstances({ ...filter, before })),
     request.page_token,
   );
-  let [plansLength, dismissed, repaired] = [0, 0, 0];
+  let [plansLength, dismissed] = [0, 0];
   do {
     const found = await order.next(Math.min(chunkRows, max - done.answers.length));
     const matching = found.filter((row) => request.cause === '' || causeOf(row) === request.cause);
@@ -138,24 +139,25 @@ async function rerunByFilter(
     await Promise.all(outermost.map(({ taskId }) => lock(taskId)));
     const owed = await where(outermost, isStillOwed);
     const states = await new FailureStates(store).add(owed);
-    const unrepaired = owed.filter(({ id }) => states.of(id)?.state !== 'REPAIRED');
-    const rows = request.skip_repaired ? unrepaired : owed;
-    repaired += rows.length - unrepaired.length;
+    const repaired = request.with_repaired ? [] : owed.filter(({ id }) => states.of(id)?.state === 'REPAIRED');
+    const rows = owed.filter((row) => !repaired.includes(row));
+    warnings.push(...repaired.slice(0, Math.max(0, maxWarnings - 1 - warnings.length)).map(repairedWarning));
     done.skipped += outermost.length - rows.length;
     const answers = await rerunAll(deps, await where(rows, hasNoSample), request);
     done.answers.push(...answers);
     done.nextToken = order.token;
     if ((plansLength += JSON.stringify(answers.map(({ plan }) => plan)).length) > maxPlansLength) break;
   } while (done.nextToken !== '' && done.answers.length < max && clock.monotonic() < until && !isExhausted(done));
-  warnings.push(...stateWarnings(dismissed, repaired));
+  if (dismissed > 0) warnings.push(dismissedWarning(dismissed));
   return done;
 }
 
-/** Returns the warnings about the dismissed failures that a filter has left out, and the repaired ones that it has not. */
-function stateWarnings(dismissed: number, repaired: number): string[] {
-  const leftOut = `${counted(dismissed, 'dismissed failure was', 'dismissed failures were')} left out; to retry a dismissed run, give its instance id`;
-  const included = `${counted(repaired, 'run belongs', 'runs belong')} to a schedule that has succeeded since; --skip-repaired leaves such runs out`;
-  return [...(dismissed > 0 ? [leftOut] : []), ...(repaired > 0 ? [included] : [])];
+function dismissedWarning(count: number): string {
+  return `${counted(count, 'dismissed failure was', 'dismissed failures were')} left out; to retry a dismissed run, give its instance id`;
+}
+
+function repairedWarning({ id, taskId }: InstanceRow): string {
+  return `skipped run ${id} of ${taskId}, because its schedule has succeeded since; to run it: lts job retry ${id}`;
 }
 
 async function where(rows: InstanceRow[], test: (row: InstanceRow) => Promise<boolean>): Promise<InstanceRow[]> {
@@ -192,7 +194,9 @@ async function rerunOne(deps: RerunDeps, request: RetryJobsRequest__Output): Pro
       `run ${id} succeeded, and no part of it failed; retry a failure inside a succeeded step by its own id`,
     );
   const outermost = await outermostRunOf(deps.store, row);
-  const answer = await deps.repairLocks.run(outermost, () => rerunEnded(deps, row, outermost, request));
+  const answer = await deps.repairLocks.run(outermost, async () =>
+    rerunEnded(deps, row, outermost, await withExtent(deps.store, row, request)),
+  );
   if (answer?.outcome === 'RETRY_OUTCOME_REJECTED') {
     const options = answer.plan && { forceReasons: forceReasonsOf(answer.plan) };
     throw new LtsError((answer.reason ?? 'INTERNAL') as Reason, answer.message ?? '', options);
@@ -230,7 +234,11 @@ async function rerunAll(
 ): Promise<RerunAnswer[]> {
   const planOf = async (row: InstanceRow): Promise<RerunPlan> => {
     if (request.dry_run && !named) deps.checkStart?.((await currentJobOf(deps.store, row)) ?? jobOf(row));
-    const { again, rows: found } = await planRerun(deps, row, request);
+    const { again, rows: found } = await planRerun(
+      deps,
+      row,
+      named ? request : await withExtent(deps.store, row, request),
+    );
     return {
       again,
       rows: readable(deps, row, [...(named ? readable(deps, named.outermost, named.rivals) : []), ...found]),
@@ -447,10 +455,9 @@ function check(request: RetryJobsRequest__Output): void {
   if (id !== '' && hasFilter) refuse('instance_id selects one job; leave out the filters');
   pageSize(size, maxRows, maxRows);
   if (!tokenForm.test(token)) refuse(`page_token is ${quoted(token)}; use next_page_token of the answer before`);
-  if (payload !== undefined && (request.only_failed || choosesSteps(request)))
-    refuse(
-      'a new payload needs a retry of the whole run, because the succeeded work used the old payload; leave only_failed or payload out',
-    );
+  if (request.from_start && (request.only_failed || choosesSteps(request)))
+    refuse('from_start keeps nothing; leave it out, or leave out only_failed and the steps');
+  if (request.with_repaired && request.skip_repaired) refuse('give only one of skip_repaired and with_repaired');
   if (payload !== undefined) checkJob({ task_id: 'retry', node_group: nodeGroup, payload });
   // An omitted id must not select all failed jobs.
   if (id === '' && !hasFilter)

@@ -98,7 +98,7 @@ async function reviewJobPart(store: ObstacleStore, id: string): Promise<PlanRow[
 export function unconfirmedReplay({ id, hasReplayMark, runState }: InstanceRow): string | undefined {
   return (
     (hasReplayMark ?? readJournal(runState?.checkpoint)?.unconfirmed?.[0]) &&
-    `the runner of run ${id} may have worked with incomplete results of its parts; check what it did after its last wait, make it add all parts of that run again, and use --only-failed`
+    `the runner of run ${id} may have worked with incomplete results of its parts; check what it did after its last wait, make it add all parts of that run again, and leave out --from-start`
   );
 }
 
@@ -227,7 +227,7 @@ async function workAlone(store: ObstacleStore, step: InstanceRow): Promise<strin
   }
   for (const { id } of runs.slice(1))
     if (await mayHaveDoneWork(store, id))
-      return `a separate retry has done part of its work, which "lts job retry ${runs.at(-1)?.id} --only-failed" finishes`;
+      return `a separate retry has done part of its work, which "lts job retry ${runs.at(-1)?.id}" finishes`;
   return undefined;
 }
 

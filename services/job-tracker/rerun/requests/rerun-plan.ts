@@ -74,7 +74,7 @@ export async function planRerun(
   if (erased)
     throw new LtsError(
       'RUN_ERASED',
-      `run ${row.id} repeats the erased run ${erased.id}, so it can only run again as a whole`,
+      `run ${row.id} repeats the erased run ${erased.id}, so it can only run again with --from-start`,
     );
   const isDeleted = await isWorkDeleted(store, row);
   if (row.state === 'SUCCEEDED' && job.followers.length > 0 && request.from_steps.length === 0)
@@ -119,13 +119,12 @@ async function wholeRun(store: Store, row: InstanceRow, request: RetryJobsReques
   const rows = [...listed('RUNS', 'run', [row.taskId]), ...cutOff([row], ''), ...(await leftMessages(store, row))];
   const withSaved = (text: string): PlanRow[] => rows.concat(listed('RUNS', 'saved_work', [row.taskId], { text }));
   const checkpoint = row.runState?.checkpoint;
-  if (readJournal(checkpoint))
-    return withSaved('its durable steps all run again, with new idempotency keys; --only-failed keeps them');
+  if (readJournal(checkpoint)) return withSaved('its durable steps all run again, with new idempotency keys');
   if (request.only_failed || row.state === 'SUCCEEDED') return rows;
   // A filter may have very many plain jobs, which cost one read each.
   const isPlain = !checkpoint && !jobOf(row).repeats && !jobOf(row).workflow && !(await hasParts(store, row));
   if (isPlain || !(await hasSavedWork(store, row.id))) return rows;
-  return withSaved('the work that it has saved runs again too; --only-failed keeps that');
+  return withSaved('the work that it has saved runs again too');
 }
 
 /** A rerun from the start gets no messages. The senders of `sendOrStart` rely on each being processed. */
@@ -135,7 +134,7 @@ async function leftMessages(store: Store, { id, state, passesMessages }: Instanc
   const count = unread + received;
   return obstacle(
     'CHANGED',
-    count > 0 && `a run from the start gets none of its ${count} messages; --only-failed keeps them`,
+    count > 0 && `a run from the start gets none of its ${count} messages; leave out --from-start to keep them`,
   );
 }
 
@@ -160,7 +159,7 @@ async function canGoOn(store: Store, { id, parent, runState }: InstanceRow, job:
 async function aloneWarning(store: Store, runId: string, mayGoOn: boolean): Promise<string> {
   const run = await store.status.findInstance({ id: runId });
   const newest = (await withReruns(store, run ? [run] : [])).at(-1);
-  const advice = `; to resume that run: lts job retry ${newest?.id ?? runId} --only-failed`;
+  const advice = `; to resume that run: lts job retry ${newest?.id ?? runId}`;
   return `it belongs to run ${runId}, which does not get the new result${mayGoOn && !isCompletedWithoutParts(newest?.endCause) ? advice : ''}`;
 }
 
@@ -177,7 +176,7 @@ async function reviewSteps(
   if (!isChosen && row.state === 'SUCCEEDED' && resumed.size === 0 && !optional) {
     const [name, id] = [...unfinished][0] ?? [];
     const alone = id
-      ? `; if no other step has done the work of step ${name}, finish it with "lts job retry ${id} --only-failed"`
+      ? `; if no other step has done the work of step ${name}, finish it with "lts job retry ${id}"`
       : '';
     const from =
       name &&

@@ -125,7 +125,7 @@ export class RivalRuns {
 function rivalObstacle({ id, state, endedAt }: InstanceRow): string {
   return endedAt === 0 || state === 'SUCCEEDED'
     ? `run ${id} for the same period is ${state}, so a retry would repeat its work`
-    : `run ${id} for the same period may have done part of its work; retry that one with --only-failed`;
+    : `run ${id} for the same period may have done part of its work; retry that one`;
 }
 
 function isSampleIn(runs: readonly RunWithPeriod[], { id }: InstanceRow): boolean {
@@ -134,7 +134,7 @@ function isSampleIn(runs: readonly RunWithPeriod[], { id }: InstanceRow): boolea
 
 /** Says why a rerun by filter leaves a run out. */
 export function sampledWarning({ id, taskId }: InstanceRow, { period }: RunWithPeriod): string {
-  return `skipped the period of ${period && nameOfBounds(period)} of ${taskId}, because a run with its own payload or parameters may have done part of it; to run it: lts job retry ${id} --only-failed`;
+  return `skipped the period of ${period && nameOfBounds(period)} of ${taskId}, because a run with its own payload or parameters may have done part of it; to run it: lts job retry ${id}`;
 }
 
 /** Returns the rows about the other runs of its period, for the rerun of a named run. */

@@ -23,7 +23,7 @@ export interface HandlerEntries {
   entries(kind: 'handler'): ReadonlyMap<string, { value: FailureHandler }>;
 }
 
-const undoneText = 'may have undone earlier work; check what it has done';
+const undoneText = 'may have undone earlier work; if it has, retry with --from-start';
 const noteText = 'is assumed to undo nothing (if it does, give it undoes: true)';
 
 export async function currentJobOf(
@@ -57,7 +57,7 @@ export function reviewLaterSteps(
     const undone = `step ${name} of run ${runId} has run, and ${undoneText}`;
     if (declared.includes(true)) rows.push(...obstacle('CHANGED', undone));
     else if (isHandler && !declared.includes(false))
-      rows.push(...obstacle('CHANGED', `${undone}, and give it undoes: false if it only notifies`));
+      rows.push(...obstacle('CHANGED', `${undone}, and if it only notifies, give it undoes: false`));
     else if (followsFailure(step, hasFailed))
       rows.push(
         ...remark(
@@ -87,7 +87,7 @@ export async function reviewUndoneSteps(
     const kept: string[] = [];
     for (const name of undoneStepsOf(step, current)) if (await keepsWork(name)) kept.push(name);
     if (kept.length === 0) continue;
-    const text = `${undoneFact(runId, step, kept)}; retry with ${fromStepOptions(kept)}`;
+    const text = `${undoneFact(runId, step, kept)}; retry with ${fromStepOptions(kept)} or --from-start`;
     rows.push(...obstacle('CHANGED', text, { from_steps: kept }));
   }
   return rows;

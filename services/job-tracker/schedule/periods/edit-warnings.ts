@@ -55,7 +55,7 @@ export function leftOutWarning(ledger: Ledger, from: number): string | undefined
   const { times } = ledger;
   const next = times.next(from);
   if (next === undefined || times.rule === undefined || !ledger.hasRun(next)) return undefined;
-  return `${formatInstant(next.at)} is left out, because the period of ${nameOfPeriod(times.rule, next.nominal)} has had its run; if that run did not succeed, retry it with --only-failed, or trigger the schedule if the retention has deleted the run`;
+  return `${formatInstant(next.at)} is left out, because the period of ${nameOfPeriod(times.rule, next.nominal)} has had its run; if that run did not succeed, retry it, or trigger the schedule if the retention has deleted the run`;
 }
 
 /** Says how to run these slots of a follower without times. A trigger repeats a period, so it names no other. */
