@@ -17,7 +17,7 @@ export interface PollDeps {
   clock: Clock;
 }
 
-const maxLeaseMs = 300_000;
+const [defaultLeaseMs, maxLeaseMs] = [30_000, 300_000];
 
 /**
  * Gives results to receivers that poll. A lease is stored as a failed delivery that is due again at its end. The owner of
@@ -40,8 +40,10 @@ export class PolledFeedback {
       await ackFeedback(this.#deps, request).catch((error: unknown) => {
         if (toLtsError(error).reason !== 'NOT_FOUND') throw error;
       });
-    if (lease === 0) return undefined;
-    const poll = Promise.allSettled([this.#lastPolls.get(group)]).then(() => this.#lease(group, lease));
+    if (lease === 0 && id !== '') return undefined;
+    const poll = Promise.allSettled([this.#lastPolls.get(group)]).then(() =>
+      this.#lease(group, lease || defaultLeaseMs),
+    );
     this.#lastPolls.set(group, poll);
     return poll.finally(() => this.#lastPolls.get(group) === poll && this.#lastPolls.delete(group));
   }

@@ -120,3 +120,18 @@ it('has pages of the FailStore', async () => {
   await call('JobService/SubmitJobs', { jobs: ['a', 'b', 'c', 'd'].map((task_id) => ({ task_id, node_group: 'g' })) });
   expect(await pages('FailStoreService/ListEntries', 'entries', { page_size: 2 })).toEqual([2, 2]);
 });
+
+it('gives a result to a poll without a lease, and only acknowledges for one that names a result', async () => {
+  const [group, ids] = [{ submit_node_group: 'polling' }, [] as string[]];
+  for (const task_id of ['first', 'second']) {
+    const job = { task_id, node_group: 'unserved', need_feedback: true, ...group };
+    ids.push((await call('JobService/SubmitJob', { job })).result?.instance_id ?? '');
+    await call('JobService/CancelJob', { task_id, node_group: 'unserved' });
+  }
+  const { result } = await call('FeedbackService/TakeFeedback', group);
+  expect(result?.instance_id).toBe(ids[0]);
+  const acknowledged = await call('FeedbackService/TakeFeedback', { ...group, feedback_id: result?.feedback_id ?? '' });
+  expect(acknowledged.result).toBeNull();
+  expect((await call('FeedbackService/TakeFeedback', group)).result?.instance_id).toBe(ids[1]);
+  expect((await call('FeedbackService/TakeFeedback', group)).result).toBeNull();
+});
