@@ -23,7 +23,7 @@ export interface GroupLimitChange {
   key_starts_per_second?: number | null | undefined;
   /** Runs the jobs of each key one after the other. */
   key_in_order?: boolean | undefined;
-  /** Spaces the starts of all rates of the group and of its keys evenly, without a burst after an idle time. */
+  /** False allows the rates of the group and of its keys a burst of one second's starts. Default true. */
   even_starts?: boolean | undefined;
   /** Milliseconds from the end of a run to the erasure of its content. */
   erase_after?: number | null | undefined;

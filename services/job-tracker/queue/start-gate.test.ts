@@ -30,7 +30,7 @@ describe('StartGate', () => {
   });
 
   it('begins without saved starts, and saves those of at most one second', async () => {
-    const { gate, clock, startAll } = open({ startsPerSecond: 5 });
+    const { gate, clock, startAll } = open({ startsPerSecond: 5, burstMs: 1_000 });
     expect(startAll()).toBe(0);
     expect(gate.reachedLimit(0, clock)).toBe('startsPerSecond');
     await clock.advance(1_000);
@@ -55,7 +55,7 @@ describe('StartGate', () => {
   });
 
   it('gives a failed start back', async () => {
-    const { gate, clock, startAll } = open({ startsPerSecond: 2 });
+    const { gate, clock, startAll } = open({ startsPerSecond: 2, burstMs: 1_000 });
     startAll();
     await clock.advance(1_000);
     expect(startAll()).toBe(2);
@@ -82,7 +82,7 @@ describe('StartGate', () => {
     gate.set({ startsPerSecond: 10 });
     expect(startAll()).toBe(0);
     await clock.advance(1_000);
-    gate.set({ startsPerSecond: 3 });
+    gate.set({ startsPerSecond: 3, burstMs: 1_000 });
     expect(startAll()).toBe(0);
     await clock.advance(1_000);
     expect(startAll()).toBe(3);

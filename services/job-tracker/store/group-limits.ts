@@ -22,9 +22,11 @@ export interface GroupLimits {
 
 /** The `burstMs` of evenly spaced starts. Starts are committed every 10 ms at most, and a shorter one would lower high rates. */
 export const evenBurstMs = 20;
+/** The `burstMs` of a group with `even_starts: false`. */
+export const unevenBurstMs = 1_000;
 
 /** Returns the number of starts that a rate saves. */
-export function burstOf(startsPerSecond: number, burstMs = 1_000): number {
+export function burstOf(startsPerSecond: number, burstMs: number = evenBurstMs): number {
   return Math.max(1, startsPerSecond * (burstMs / 1_000));
 }
 

@@ -252,7 +252,8 @@ export function keys(fixture: () => StoreFixture): void {
     expect(await turn(await startAll(t0))).toMatchObject({ ready: [], nextDueAt: t0 + 100 });
   });
 
-  it('spends starts when they happen, and saves those of one second', async () => {
+  it('spends starts when they happen, and saves those of one second if the group says so', async () => {
+    await open.one(limit({ burstMs: 1_000 }));
     await limited({ startsPerSecond: 2 }, many('a', 5));
     const later = t0 + 30_000;
     expect((await turn([], later)).ready).toEqual([]);

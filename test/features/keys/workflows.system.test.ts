@@ -63,15 +63,21 @@ it('a key can be any text, and can have 50 starts a day', async () => {
   expect(effects).toHaveLength(2 * keys.length);
 });
 
-it.each(['starts_per_second', 'key_starts_per_second'])('even_starts allows no burst of %s', async (rate) => {
+it.each([
+  ['starts_per_second', undefined, 10],
+  ['key_starts_per_second', undefined, 10],
+  ['starts_per_second', true, 10],
+  ['starts_per_second', false, 19],
+  ['key_starts_per_second', false, 19],
+])('%s of 10 with even_starts %s starts %i jobs in the second after an idle time', async (rate, even_starts, count) => {
   const { lts, client, effects } = await restartableScene();
-  const limits = { node_group: 'g', [rate]: 10, even_starts: true };
+  const limits = { node_group: 'g', [rate]: 10, even_starts };
   await client.limits.setGroup(limits);
   await client.submit({ ...task, ...key });
   await lts.advance('1m');
   await client.submitMany(Array.from({ length: 40 }, (_, i) => ({ ...key, task_id: `t${i}` })));
   await lts.advance(999);
-  expect(effects).toHaveLength(1 + 10);
+  expect(effects).toHaveLength(1 + count);
 });
 
 it('max_debounce ends the wait of a job that is replaced again and again', async () => {

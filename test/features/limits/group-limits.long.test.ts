@@ -114,8 +114,7 @@ describe('limits of a group', () => {
   it('slow starts down to a rate, refuse jobs beyond the backlog, and end when they are removed', async () => {
     cluster = await Cluster.start();
     const a = cluster.tracker('a');
-    // Without even starts, a slow setup would save up a burst of 10.
-    await lts(a, 'queue', 'limit', group, '--starts-per-second', '10', '--even-starts', '--backlog', '15');
+    await lts(a, 'queue', 'limit', group, '--starts-per-second', '10', '--backlog', '15');
     await cluster.startWorker('w1', { workThreads: 16 });
     await cluster.workersConnected(1);
     load = new Load(cluster, { submitTimeout: 2_000 });
@@ -130,7 +129,7 @@ describe('limits of a group', () => {
     // 11 consecutive starts take a second, except for delays of timers.
     for (let i = 10; i < times.length; i++)
       expect((times[i] as number) - (times[i - 10] as number)).toBeGreaterThan(700);
-    const noLimits = ['--starts-per-second', 'none', '--no-even-starts', '--backlog', 'none'];
+    const noLimits = ['--starts-per-second', 'none', '--backlog', 'none'];
     expect(await lts(a, 'queue', 'limit', group, ...noLimits)).toEqual({});
     const before = cluster.witness.starts().length;
     // At the old rate, these jobs would take longer than the test waits.

@@ -27,14 +27,18 @@ export async function groupSteps({ groups }: Definitions, target: Target): Promi
   const steps: Step[] = [];
   for (const { name: group, limits, keys } of groups) {
     const queue = queues.find(({ node_group: name }) => name === group);
-    // The tracker does not store a flag of a group that is false.
-    const wanted: Limits = Object.fromEntries(Object.entries(limits).filter(([, value]) => value !== false));
+    // The tracker does not store a flag of a group that has its default.
+    const wanted: Limits = Object.fromEntries(
+      Object.entries(limits).filter(([name, value]) => value !== (name === 'even_starts')),
+    );
     const known = lastingLimits(queue?.limits);
     const setGroup = (changed: readonly string[]): Promise<unknown> =>
       setLimits(
         target,
         group,
-        Object.fromEntries(changed.map((name) => [name, wanted[name] ?? (known[name] === true ? false : noLimit)])),
+        Object.fromEntries(
+          changed.map((name) => [name, wanted[name] ?? (typeof known[name] === 'boolean' ? !known[name] : noLimit)]),
+        ),
       );
     steps.push(limitStep(group, '', known, wanted, setGroup));
     if (keys === undefined) continue;

@@ -44,7 +44,7 @@ export function printLimits(output: Output, group: string, held: GroupLimits__Ou
       ['starts per second', held?.starts_per_second ?? 'none'],
       ['max running per key', held?.key_max_running ?? ''],
       ['starts per second per key', held?.key_starts_per_second ?? ''],
-      ['even starts', held?.even_starts === true ? 'yes' : ''],
+      ['even starts', held?.even_starts === false ? 'no' : ''],
       ['keys in order', held?.key_in_order === true ? 'yes' : ''],
       ...retentionRows(held),
     ]),

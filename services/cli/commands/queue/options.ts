@@ -34,7 +34,8 @@ export const queueLimitOptions = {
   },
   evenStarts: {
     schema: negatable(),
-    description: 'Spaces the starts of the group and of each key evenly, without a burst.',
+    description:
+      "Spaces the starts of the group and of each key evenly, as by default. Off, a rate allows a burst of one second's starts.",
   },
   keyInOrder: { schema: negatable(), description: 'Runs the jobs of each key one after the other.' },
   eraseAfter: {

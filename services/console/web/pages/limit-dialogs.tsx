@@ -47,7 +47,7 @@ export function askGroupLimits({ node_group: name = '', limits = {} }: Queue): v
             <input
               type="checkbox"
               name={flag}
-              defaultChecked={limits[flag] === true}
+              defaultChecked={limits[flag] ?? flag === 'even_starts'}
               onChange={({ currentTarget }) => (flags[flag] = currentTarget.checked)}
             />
             <span>{flagLabels[flag]}</span>

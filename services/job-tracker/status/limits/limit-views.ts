@@ -8,7 +8,7 @@ import { groupCheck, groupForm, requiredKeyCheck } from '../../../../shared/job/
 import { type FieldCheck, whole } from '../../../../shared/job/field-checks.js';
 import { groupLimitChecks, keyLimitChecks, noLimit } from '../../../../shared/job/limit-fields.js';
 import type { GroupQueue } from '../../queue/owned-groups.js';
-import { evenBurstMs, type LimitChange, splitPause } from '../../store/group-limits.js';
+import { type LimitChange, splitPause, unevenBurstMs } from '../../store/group-limits.js';
 import type { KeyLimitChange, KeyLimits } from '../../store/key-store.js';
 
 /** Returns the members that are not undefined, or undefined if there is none. */
@@ -26,7 +26,7 @@ export function toLimits(group: Pick<GroupQueue, 'gate' | 'keyLimits'> | undefin
     max_running: maxRunning,
     starts_per_second: limits.startsPerSecond,
     paused: isPaused || undefined,
-    even_starts: limits.burstMs === undefined ? undefined : true,
+    even_starts: limits.burstMs === unevenBurstMs ? false : undefined,
     key_max_running: group?.keyLimits?.maxRunning,
     key_starts_per_second: group?.keyLimits?.startsPerSecond,
     key_in_order: group?.keyLimits?.inOrder,
@@ -60,7 +60,7 @@ export function toLimitChange(
     backlog: checked(groupLimitChecks, limits, 'backlog'),
     maxRunning: checked(groupLimitChecks, limits, 'max_running'),
     startsPerSecond: checked(groupLimitChecks, limits, 'starts_per_second'),
-    burstMs: trueOrRemoved(limits?.even_starts) && evenBurstMs,
+    burstMs: limits?.even_starts === undefined ? undefined : limits.even_starts ? null : unevenBurstMs,
     isPaused: pauseMs ? true : limits?.paused,
     pausedUntil: pauseMs && now + pauseMs,
     eraseAfterMs: checked(groupLimitChecks, limits, 'erase_after'),

@@ -1,4 +1,5 @@
 import { endCauseCode, ignoredCode, leftCodes, outcomeCodes, stateCodes } from '../common/codes.js';
+import { evenBurstMs } from '../group-limits.js';
 import { parkedUntil } from '../run-state-store.js';
 import { pastPeriodsMs } from '../schedule-store.js';
 
@@ -11,6 +12,7 @@ export const sqlCodes = {
   /** In place of a final state in the index of blocks: the run has not ended. */
   NO_STATE: 0,
   PARKED_UNTIL: parkedUntil,
+  EVEN_BURST_MS: evenBurstMs,
   PAST_PERIODS_MS: pastPeriodsMs,
   CAUSE_STEP_BACKOFF: endCauseCode('END_CAUSE_STEP_BACKOFF'),
   OUTCOME_EXCEPTION: outcomeCodes.EXCEPTION,

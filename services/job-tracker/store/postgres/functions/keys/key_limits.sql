@@ -8,7 +8,7 @@ CREATE FUNCTION own.key_limits(p_group int, p_key text) RETURNS TABLE (
     coalesce(of_key.max_running, of_all.max_running), coalesce(of_key.starts_per_second, of_all.starts_per_second),
     coalesce(of_key.in_order, of_all.in_order, false), coalesce(of_key.paused, main.paused, false),
     CASE WHEN main.paused THEN own.end_of_time() ELSE coalesce(of_key.rests_until, main.rests_until) END,
-    (SELECT coalesce(burst_ms, 1000) FROM lts.node_group WHERE group_id = p_group)
+    (SELECT coalesce(burst_ms, ${EVEN_BURST_MS}) FROM lts.node_group WHERE group_id = p_group)
   FROM (SELECT) one
     LEFT JOIN LATERAL (SELECT ctid, * FROM lts.limit_key WHERE group_id = p_group AND name = p_key OFFSET 0) of_key ON true
     LEFT JOIN LATERAL (SELECT * FROM lts.limit_key WHERE group_id = p_group AND name = '' AND left(p_key, 1) <> '~' OFFSET 0) of_all ON true

@@ -49,7 +49,7 @@ public final class JobLimit {
     return new JobLimit("keyStartsPerSecond", group -> group.setKeyStartsPerSecond(rate), key -> key.setStartsPerSecond(rate));
   }
 
-  /** For a group: spaces the starts of its rates evenly, without bursts. */
+  /** For a group: false allows its rates a burst of one second's starts. Default true. */
   public static JobLimit evenStarts(boolean isEven) {
     return new JobLimit("evenStarts", group -> group.setEvenStarts(isEven), null);
   }
