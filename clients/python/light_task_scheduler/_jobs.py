@@ -2,8 +2,8 @@
 
 import base64
 import os
+import re
 import uuid
-import warnings
 from collections.abc import Iterable, Iterator, Mapping
 from datetime import datetime, timedelta
 from typing import Any
@@ -16,6 +16,15 @@ from ._values import Json, encode, plain
 # Half of what nginx accepts by default.
 MAX_CALL_BYTES = 500_000
 _METHODS_WITH_ID = ("TriggerSchedule", "TriggerOnNode", "BackfillSchedule", "UpdateSchedule")
+_DURATION_FIELD = re.compile(
+    r"((execution|total|connect|response)_?)?timeout|(max_?)?delay|delays|start_?within|repeat_?interval|max_?debounce"
+    r"|pause|window",
+    re.IGNORECASE,
+)
+
+
+class UnclearTime(ValueError):
+    """A duration has no unit, or a time has no zone."""
 
 
 def new_id() -> str:
@@ -57,8 +66,11 @@ def new_job(given: Mapping[str, Any]) -> Json:
     return job
 
 
-def written_job(given: Mapping[str, Any]) -> Json:
-    """Returns the JSON of a job, a step or a part."""
+def written_job(given: Mapping[str, Any], is_stored: bool = False) -> Json:
+    """Returns the JSON of a job, a step or a part.
+
+    With `is_stored`, it reads a bare number as milliseconds and a time without a zone as local, to find a stored job.
+    """
     job = dict(given)
     if "payload_json" in job and not job.get("payload"):
         job["payload"] = encode(plain(job.pop("payload_json"), "payload_json"))
@@ -68,24 +80,29 @@ def written_job(given: Mapping[str, Any]) -> Json:
         if not isinstance(payload, (str, bytes, bytearray, memoryview)):
             raise TypeError(f"payload is a {type(payload).__name__}; give text or bytes, or use payload_json")
         job["payload"] = base64.b64encode(mended(payload).encode() if isinstance(payload, str) else payload).decode()
-    for name in ("execution_timeout", "start_within", "delay", "repeat_interval"):
-        if isinstance(job.get(name), (int, float)) and job[name] > 0:
-            warnings.warn(f'a number as {name} is milliseconds; give a timedelta or a text such as "30s"')
-    return {name: _written_field(name, value) for name, value in job.items()}
+    return {name: _written_field(name, value, is_stored) for name, value in job.items()}
 
 
-def _written_field(name: str, value: object) -> object:
+def milliseconds_at(time: datetime, subject: str) -> int:
+    if time.utcoffset() is None:
+        raise UnclearTime(f"{subject} has no time zone; give tzinfo, as in datetime.now(timezone.utc)")
+    return round(time.timestamp() * 1000)
+
+
+def _written_field(name: str, value: object, is_stored: bool) -> object:
     if isinstance(value, datetime):
-        if value.utcoffset() is None:
-            warnings.warn(f"{name} has no time zone and is read as local time; use datetime.now(timezone.utc)")
-        return round(value.timestamp() * 1000)
+        return milliseconds_at(value.astimezone() if is_stored else value, name)
     if isinstance(value, timedelta):
         # Rounds up, because 0 means no limit.
         return -(-value // timedelta(milliseconds=1))
+    if isinstance(value, (int, float)) and value > 0 and not is_stored and _DURATION_FIELD.fullmatch(name):
+        raise UnclearTime(f'{name} is {value}, which has no unit; give a timedelta, or "{value}s" or "{value}ms"')
+    if isinstance(value, Mapping) and name == "job":
+        return written_job(value, is_stored)
     if isinstance(value, Mapping) and name not in TEXT_MAPS:
-        return written_job(value) if name == "job" else {key: _written_field(key, each) for key, each in value.items()}
+        return {key: _written_field(key, each, is_stored) for key, each in value.items()}
     if isinstance(value, (list, tuple)):
-        return [_written_field(name, each) for each in value]
+        return [_written_field(name, each, is_stored) for each in value]
     return plain(value, name)
 
 

@@ -62,9 +62,12 @@ threading.Thread(target=time.sleep, args=(600,), name='listener', daemon=True).s
   );
 });
 
-it('the Python client warns of any number as a duration', async () => {
+it('the Python client refuses any number as a duration', async () => {
   const submit = (limit: string): Promise<string> =>
-    start('empty', `client.submit(node_group='empty', execution_timeout=${limit})`).result();
+    start(
+      'empty',
+      `try: client.submit(node_group='empty', execution_timeout=${limit})\nexcept ValueError as error: print(error)`,
+    ).result();
   expect(await submit(`'1h'`)).toBe('');
-  expect(await submit('360_000')).toContain('execution_timeout is milliseconds');
+  expect(await submit('360_000')).toContain('execution_timeout is 360000, which has no unit');
 });

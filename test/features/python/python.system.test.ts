@@ -185,15 +185,21 @@ def fails(call):
 `;
   const printed = (code: string): Promise<string> => python('-c', head + code, suite.consoleUrl).result();
 
-  it('writes times, durations and steps, and warns of the forms that are misread', async () => {
+  it('writes times, durations and steps, and refuses the forms that may be misread', async () => {
     const output = await printed(`
 steps = [dict(name='a', job=dict(payload=b'\\xff', execution_timeout=timedelta(minutes=1))),
          dict(name='b', after=['a'], job=dict(payload_json=[uuid.UUID(int=1)]))]
 client.submit(task_id='flow', node_group='forms', delay=timedelta(hours=1), workflow=dict(steps=steps))
 client.submit(node_group='forms', trigger_time='2099-01-01T00:00:00Z', payload_text='a')
 print(fails(lambda: client.submit(node_group='forms', cron_expression='0 3 * * *')))
-client.submit(task_id='naive', node_group='forms', trigger_time=datetime(2099, 1, 1), execution_timeout=30)`);
-    for (const text of ['need a task_id', 'execution_timeout is milliseconds', 'trigger_time has no time zone'])
+for unclear in (dict(trigger_time=datetime(2099, 1, 1)), dict(execution_timeout=30)):
+    try: client.submit(node_group='forms', **unclear)
+    except ValueError as error: print(error)`);
+    for (const text of [
+      'need a task_id',
+      'execution_timeout is 30, which has no unit',
+      'trigger_time has no time zone',
+    ])
       expect(output).toContain(text);
     const flow = await suite.client.get({ task_id: 'flow', node_group: 'forms' });
     expect(Math.round((flow.due_at - flow.created_at) / 600_000)).toBe(6);

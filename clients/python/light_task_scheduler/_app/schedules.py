@@ -4,7 +4,7 @@ from typing import Any, Callable
 
 from .._client import Client
 from .._errors import LtsError
-from .._jobs import written_job
+from .._jobs import UnclearTime, written_job
 from .._logs import logger
 from .._namespace import in_namespace
 from .._values import Json
@@ -15,7 +15,7 @@ def apply_schedules(client: Client, owner: str, revision: int, schedules: list[J
         raise ValueError("the revision must be at least 1")
     owner = in_namespace(client._namespace, owner, "node_group")
     own: dict[str, list[Json]] = {}
-    for job in in_namespace(client._namespace, [written_job(each) for each in schedules]):
+    for job in in_namespace(client._namespace, [_declared(client, owner, revision, each) for each in schedules]):
         own.setdefault(job["node_group"], []).append(job)
     result: Json = {"changes": [], "superseded": False}
 
@@ -28,9 +28,7 @@ def apply_schedules(client: Client, owner: str, revision: int, schedules: list[J
         for group in sorted(groups):
             if not result["superseded"]:
                 jobs = own.get(group, []) if fields["revision"] else []
-                request: Json = {"owner": owner, "node_group": group, "jobs": jobs, **fields}
-                if keep_edits:
-                    request["keep_edits"] = True
+                request: Json = {"owner": owner, "node_group": group, "jobs": jobs, "keep_edits": keep_edits, **fields}
                 reply = client.call("ScheduleService/ApplyDefinitions", request)
                 result["changes"] += reply.get("changes", ())
                 result["superseded"] = bool(fields["revision"] and reply.get("superseded"))
@@ -42,6 +40,22 @@ def apply_schedules(client: Client, owner: str, revision: int, schedules: list[J
     send(list_groups() - set(own), revision=revision)
     _log_applied(owner, revision, result)
     return result
+
+
+def _declared(client: Client, owner: str, revision: int, schedule: Json) -> Json:
+    """Accepts an unclear time only in a schedule that has been applied with it, and is unchanged."""
+    try:
+        return written_job(schedule)
+    except UnclearTime:
+        job = written_job(schedule, is_stored=True)
+        stored = in_namespace(client._namespace, job)
+        request = dict(owner=owner, revision=revision, node_group=stored["node_group"], jobs=[stored])
+        request.update(dry_run=True, keep_unlisted=True, keep_edits=True)
+        reply = client.call("ScheduleService/ApplyDefinitions", request)
+        outcomes = {each["outcome"].removeprefix("DEFINITION_OUTCOME_") for each in reply.get("changes", ())}
+        if not reply.get("superseded") and not outcomes & {"UNCHANGED", "ENDED"}:
+            raise
+        return job
 
 
 def _log_applied(owner: str, revision: int, result: Json) -> None:

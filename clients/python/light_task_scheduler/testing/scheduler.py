@@ -17,6 +17,7 @@ from .._client import Client
 from .._durations import Duration, seconds_of
 from .._http import Consoles
 from .._jobs import new_id
+from .._jobs import milliseconds_at
 from .._played import Played, now_ms
 from .._task import Task
 from .._threads import off_loop
@@ -67,7 +68,7 @@ class Scheduler:
         request: Json = {"call": "reset"}
         outbox = outbox or self.outbox
         if now is not None:
-            request["now"] = round(now.timestamp() * 1000)
+            request["now"] = milliseconds_at(now, "now")
         if outbox is not None:
             request["outbox"] = _relay_url(outbox)
         self._server.call(request)
@@ -87,7 +88,7 @@ class Scheduler:
     def advance(self, time: Duration | datetime, *, while_running: bool = False) -> None:
         """Moves the time by a duration, or to a datetime. All that becomes due on the way runs at its own time."""
         if isinstance(time, datetime):
-            self._play({"call": "advance", "to": round(time.timestamp() * 1000)}, while_running)
+            self._play({"call": "advance", "to": milliseconds_at(time, "the time")}, while_running)
         else:
             self._play({"call": "advance", "by": round(seconds_of(time) * 1000)}, while_running)
 

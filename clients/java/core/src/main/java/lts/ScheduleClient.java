@@ -73,12 +73,17 @@ public final class ScheduleClient {
     return LtsException.unlessNotFound(() -> client.call(ScheduleServiceGrpc.getDeleteScheduleMethod(), request)).isPresent();
   }
 
-  /**
-   * Returns a client whose {@link #apply} keeps what operators have edited: it writes only the fields whose declaration has
-   * changed, and deletes no suspended schedule.
-   */
+  /** Short for {@code keepEdits(true)}. */
   public ScheduleClient keepEdits() {
-    return new ScheduleClient(client, group, true);
+    return keepEdits(true);
+  }
+
+  /**
+   * Returns a client whose {@link #apply} keeps what operators have edited, as by default, or else overrides it. To keep edits, it
+   * writes only the fields whose declaration has changed, and deletes no suspended schedule.
+   */
+  public ScheduleClient keepEdits(boolean keeps) {
+    return new ScheduleClient(client, group, keeps);
   }
 
   /**
@@ -94,6 +99,15 @@ public final class ScheduleClient {
     var changes = new LinkedHashMap<String, Change>();
     for (var change : client.apply(request, owner, revision).getChangesList()) changes.put(change.getName(), changeOf(change.getOutcome()));
     return changes;
+  }
+
+  /** For frameworks: throws INVALID_ARGUMENT with this text, unless an {@link #apply} would leave the schedule as it is. */
+  public void requireApplied(NewJob schedule, String owner, long revision, String refusal) {
+    var request = ApplyDefinitionsRequest.newBuilder().setNodeGroup(group).setOwner(client.namespace.full(owner)).setRevision(revision);
+    request.addJobs(client.build(schedule)).setDryRun(true).setKeepUnlisted(true).setKeepEdits(true);
+    var changes = client.call(ScheduleServiceGrpc.getApplyDefinitionsMethod(), request.build()).getChangesList();
+    if (changes.stream().map(each -> changeOf(each.getOutcome())).anyMatch(each -> each != Change.UNCHANGED && each != Change.ENDED))
+      throw new LtsException("INVALID_ARGUMENT", refusal, false, null);
   }
 
   private Run trigger(TriggerScheduleRequest.Builder request) {

@@ -3,7 +3,9 @@ package lts.spring;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import lts.Client;
@@ -25,6 +27,8 @@ final class DeclaredSchedules {
   private final Client client;
   private final LtsProperties settings;
   private final List<NewJob> jobs;
+  /** The refusals of the expressions that need a dialect. They do not apply to a schedule that is stored unchanged. */
+  private final Map<NewJob, String> ambiguities = new LinkedHashMap<>();
   private final String owner;
   /** Without any, the start does not wait for the scheduler. */
   private final boolean hasAnnotations;
@@ -64,7 +68,8 @@ final class DeclaredSchedules {
   private boolean apply() {
     try {
       var schedules = client.schedules(settings.group());
-      var changes = (settings.keepEdits() ? schedules.keepEdits() : schedules).apply(jobs, owner, settings.revision());
+      ambiguities.forEach((job, refusal) -> schedules.requireApplied(job, owner, settings.revision(), refusal));
+      var changes = schedules.keepEdits(settings.keepEdits()).apply(jobs, owner, settings.revision());
       changes.forEach((name, change) -> LOG.info("schedule {}: {}", name, change));
       failure = null;
       return true;
@@ -80,7 +85,10 @@ final class DeclaredSchedules {
 
   private Optional<NewJob> jobOf(RunnerMethod method, Environment environment) {
     try {
-      return new ScheduledJob(method, environment).in(settings.group());
+      var scheduled = new ScheduledJob(method, environment);
+      var job = scheduled.in(settings.group());
+      scheduled.ambiguity().ifPresent(text -> ambiguities.put(job.orElseThrow(), "the schedule of " + method + " is invalid: " + text));
+      return job;
     } catch (IllegalArgumentException | DateTimeException error) {
       throw new IllegalStateException("the schedule of " + method + " is invalid: " + error.getMessage(), error);
     }

@@ -26,7 +26,7 @@ public @interface LtsSchedule {
 
   /**
    * "quartz" for an expression from Quartz, XXL-JOB or ElasticJob: weekday 1 is Sunday, and a year may follow. "spring" for one in
-   * which 1 is Monday. The default reads as "spring", but warns of a weekday number beside a ?.
+   * which 1 is Monday. The default reads as "spring", but refuses a weekday number beside a ?.
    */
   String dialect() default "";
 

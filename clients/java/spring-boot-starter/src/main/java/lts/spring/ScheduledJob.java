@@ -37,6 +37,11 @@ final class ScheduledJob {
     return Optional.of(withTimes(withShards(withBackoff(job))));
   }
 
+  /** Returns why the expression needs a dialect, if it does. */
+  Optional<String> ambiguity() {
+    return text(schedule.dialect()).isEmpty() ? SpringCron.ambiguityOf(text(schedule.cron()).strip()) : Optional.empty();
+  }
+
   private NewJob withBackoff(NewJob job) {
     var hasMax = !text(schedule.maxBackoff()).isEmpty();
     if (text(schedule.backoff()).isEmpty()) {

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -39,7 +40,6 @@ final class SpringCron {
     var given = expression.toUpperCase(Locale.ROOT).split("\\s+");
     Assert.isTrue(given.length != 7, "\"" + expression + "\" has a year, but Spring has 6 fields; set dialect = \"quartz\"");
     CronExpression.parse(expression);
-    if (dialect.isEmpty() && given[DAY.ordinal()].equals("?")) warnOfWeekdayNumber(given[WEEKDAY.ordinal()], warn);
     var fields = Stream.of(given).map(field -> field.replace('?', '*')).toList();
     var time = Stream.of(SECOND, MINUTE, HOUR).map(field -> field.normalized(fields.get(field.ordinal()))).collect(Collectors.joining(" "));
     var day = dayOf(fields.get(DAY.ordinal()));
@@ -94,13 +94,15 @@ final class SpringCron {
     return Stream.of(field.split(",")).filter(item -> item.matches(pattern)).distinct().toList();
   }
 
-  /** The ? suggests that the expression was copied from Quartz, whose weekday 1 is Sunday. */
-  private static void warnOfWeekdayNumber(String field, Consumer<String> warn) {
-    var found = WEEKDAY_NUMBER.matcher(field);
-    if (!found.find()) return;
+  /** Returns why a valid expression needs a dialect, if it does. A ? suggests Quartz, whose weekday 1 is Sunday. */
+  static Optional<String> ambiguityOf(String expression) {
+    var given = expression.split("\\s+");
+    if (given.length != 6 || !given[DAY.ordinal()].equals("?")) return Optional.empty();
+    var found = WEEKDAY_NUMBER.matcher(given[WEEKDAY.ordinal()]);
+    if (!found.find()) return Optional.empty();
     int number = Integer.parseInt(found.group());
     var inQuartz = number == 0 ? "does not exist" : "is " + DayOfWeek.SATURDAY.plus(number);
-    warn.accept("weekday " + number + " is " + DayOfWeek.SUNDAY.plus(number) + " here, as in Spring, but " + inQuartz
+    return Optional.of("weekday " + number + " is " + DayOfWeek.SUNDAY.plus(number) + " in Spring, but " + inQuartz
         + " in Quartz; write the day's name, or set dialect = \"quartz\" or \"spring\"");
   }
 
