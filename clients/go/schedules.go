@@ -29,8 +29,9 @@ type ApplyOptions struct {
 	Owner string
 	// Revision starts at 1 and grows with each deployment. A lower one changes nothing.
 	Revision int64
-	// KeepEdits keeps a field that was edited in the console until its declaration changes.
-	KeepEdits bool
+	// KeepEdits is true or false. Unless it is false, a field that an operator has edited stays until its declaration
+	// changes, and no suspended schedule is deleted. Its type is not bool, because leaving it out means true.
+	KeepEdits any
 }
 
 // Applied is the outcome of Client.ApplySchedules.
@@ -45,6 +46,9 @@ func (c *Client) ApplySchedules(ctx context.Context, options ApplyOptions, sched
 	revision := options.Revision
 	if revision < 1 {
 		return Applied{}, &Error{Reason: "INVALID_ARGUMENT", Message: "the revision must be at least 1"}
+	}
+	if _, isBool := options.KeepEdits.(bool); !isBool && options.KeepEdits != nil {
+		return Applied{}, &Error{Reason: "INVALID_ARGUMENT", Message: "KeepEdits must be true or false"}
 	}
 	jobs := map[string][]*ltspb.Job{}
 	for _, each := range schedules {
@@ -101,7 +105,7 @@ func (a *applier) send(ctx context.Context, request *ltspb.ApplyDefinitionsReque
 		return
 	}
 	var reply ltspb.ApplyDefinitionsResponse
-	request.Owner, request.KeepEdits = a.Owner, a.KeepEdits
+	request.Owner, request.KeepEdits = a.Owner, a.KeepEdits != false
 	a.err = a.client.call(ctx, "/lts.v1.ScheduleService/ApplyDefinitions", request, &reply)
 	a.Changes, a.Superseded = append(a.Changes, reply.Changes...), reply.Superseded && request.Revision > 0
 }

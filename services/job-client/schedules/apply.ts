@@ -30,13 +30,13 @@ export interface Definitions {
   prune?: boolean | undefined;
   /** Applies a lower revision too, and creates schedules again that have ended or were deleted. For a single use. */
   force?: boolean | undefined;
-  /** Writes only the fields of a schedule whose declaration has changed, and deletes no suspended one. `force` overrides it. */
+  /** Writes only the fields of a schedule whose declaration has changed, and deletes no suspended one. Default true. `force` overrides it. */
   keep_edits?: boolean | undefined;
 }
 
 /** Outcome of `apply`. */
 export interface AppliedDefinitions extends Omit<ApplyDefinitionsResponse__Output, 'changes'> {
-  /** One entry for each definition, and for each that was deleted. `kept_fields` names the edits that `keep_edits` has kept. */
+  /** One entry for each definition, and for each that was deleted. `kept_fields` names the edits that were kept. */
   changes: (Omit<DefinitionChange__Output, 'kept_fields'> & { kept_fields?: string[] })[];
 }
 
@@ -74,7 +74,7 @@ export async function applyDefinitions(
     dry_run: isDryRun = false,
     prune: prunes = true,
     force = false,
-    keep_edits: keepsEdits = false,
+    keep_edits: keepsEdits = true,
     failure_handlers: handlers = [],
     ...declared
   } = checked;

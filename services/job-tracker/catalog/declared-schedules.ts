@@ -258,7 +258,7 @@ const noTimeLeft = 'its definition has no time left';
 const hasEnded =
   'it has ended or was deleted; force or a new definition creates it again. For a schedule that users switch off and on, use schedules.put (PutSchedule) in place of a declaration';
 const editsConflict = 'its edits do not fit its new definition, so they are undone';
-const staysSuspended = 'it is not deleted, because it is suspended and keep_edits is set; delete it by hand';
+const staysSuspended = 'it is not deleted, because it is suspended; delete it by hand';
 
 /** Throws INVALID_ARGUMENT if the followers of a job form a circle once these jobs are stored. */
 export function refuseCircleAmong(

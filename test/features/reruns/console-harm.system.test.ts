@@ -224,17 +224,12 @@ it('restores a version with its hidden values, and says that they have changed',
   ).rejects.toThrow('no earlier version 99');
 });
 
-it('warns before it deletes or changes a schedule that code owns', async () => {
+it('warns before it deletes a schedule that code owns', async () => {
   await suite.client.apply({ owner: 'billing-api', revision: 1, jobs: [{ ...yearly, task_id: 'owned' }] });
   await open('schedules/shop/owned');
   await choose(page, 'Delete');
   expect(await page.getByRole('dialog').textContent()).toContain('billing-api declares this schedule');
   await confirm(page, 'Delete owned?', 'Back');
-  await choose(page, 'Edit');
-  await shows('Its next apply undoes this change, unless it uses the option keep_edits');
-  await fill(page, { priority: '5' });
-  await button(page, 'Save').click();
-  expect(await page.getByRole('dialog').textContent()).toContain('billing-api declares this schedule');
 });
 
 it('asks again before a run now if somebody else has just started one', async () => {

@@ -60,7 +60,7 @@ describe.each(storesFor('postgres'))('declared definitions on %s', (store) => {
     await suite.client.schedules.update({ ...named('report'), priority: 5 });
 
     const second = [job('report', { payload_json: { days: 2 } })];
-    expect(await apply('shop', 2, second, { prune: false })).toEqual(['report CHANGED payload,content_type,priority']);
+    expect(await apply('shop', 2, second, { prune: false })).toEqual(['report CHANGED payload,content_type']);
     expect(await apply('shop', 2, second)).toEqual(['report UNCHANGED', 'sweep DELETED', 'sync DELETED']);
     expect(await suite.client.apply({ owner: 'shop', revision: 1, jobs: first })).toEqual({
       changes: [],

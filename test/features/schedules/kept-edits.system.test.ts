@@ -16,7 +16,7 @@ async function shop(): Promise<Shop> {
   const sent: string[] = [];
   const lts = await played({ workers: { shop: ({ job }) => void sent.push(job.payload.toString()) } });
   const apply: Shop['apply'] = async (jobs, more) =>
-    (await lts.client.apply({ owner: 'app', revision: 1, jobs, keep_edits: true, ...more })).changes;
+    (await lts.client.apply({ owner: 'app', revision: 1, jobs, ...more })).changes;
   return { lts, sent, apply };
 }
 
@@ -37,6 +37,28 @@ it('edits outlast restarts and changes of other fields, until their own declarat
   await apply([report], { force: true });
   await lts.advance('1h');
   expect(sent).toEqual(['北京,7天', '']);
+});
+
+it('keep_edits: false undoes an edit', async () => {
+  const { lts, sent, apply } = await shop();
+  await apply([report]);
+  await lts.client.schedules.update({ ...name, payload: 'edited' });
+  await apply([report], { keep_edits: false });
+  await lts.advance('1h');
+  expect(sent).toEqual(['']);
+});
+
+it.each([
+  ['stays suspended', true, []],
+  ['is created again', false, ['']],
+])('a schedule that one apply drops and the next one has %s', async (_, isSuspended, expected) => {
+  const { lts, sent, apply } = await shop();
+  await apply([report]);
+  if (isSuspended) await lts.client.schedules.suspend(name);
+  await apply([]);
+  await apply([report]);
+  await lts.advance('1h');
+  expect(sent).toEqual(expected);
 });
 
 it('the timing fields change together', async () => {

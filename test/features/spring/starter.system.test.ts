@@ -175,13 +175,16 @@ it.runIf(sized(false, true))('starts, saves checkpoints and runs steps without s
   expect(await outcome).toBe('> started');
 });
 
-it('warns of times that may be meant otherwise, and reads the dialect of Quartz', async () => {
+it('refuses a new weekday number beside ?, warns of days that differ, and reads the dialect of Quartz', async () => {
   const start = starts('dialects');
   const firstTime = async (): Promise<string | undefined> => (await timesOf('dialects'))[0];
   const weekly = '--cron=0 0 3 ? * 2';
-  expect(await start('Scheduled', weekly)).toContain(
-    'weekday 2 is TUESDAY here, as in Spring, but is MONDAY in Quartz',
-  );
+  const refusal = 'weekday 2 is TUESDAY in Spring, but is MONDAY in Quartz';
+  expect(await start('Scheduled', weekly)).toContain(refusal);
+  expect(await schedulesOf('dialects')).toEqual([]);
+  expect(await start('Scheduled', weekly, '--dialect=spring')).toMatch(/^started/);
+  // It is stored with that meaning now.
+  expect(await start('Scheduled', weekly)).toMatch(/^started/);
   // In Shanghai, 1 January 2030 is a Tuesday.
   expect(await firstTime()).toBe('2029-12-31T19:00:00Z');
   expect(await start('Scheduled', weekly, '--dialect=quartz')).toBe('started');
@@ -193,7 +196,7 @@ it('warns of times that may be meant otherwise, and reads the dialect of Quartz'
   for (const days of ['? * TUE#2', '* * 2']) expect(await start('Scheduled', `--cron=0 0 3 ${days}`)).toMatch(/]$/);
 });
 
-it("keeps an operator's payload over a start only with lts.keep-edits", async () => {
+it("keeps an operator's payload over a start, unless lts.keep-edits is false", async () => {
   const start = starts('edits');
   const name = { node_group: 'edits', task_id: 'report' };
   const stored = async (): Promise<string> => {
@@ -202,9 +205,9 @@ it("keeps an operator's payload over a start only with lts.keep-edits", async ()
   };
   expect(await start('Edited', '--lts.keep-edits=true')).toBe('started');
   await server.lts('schedule', 'update', '--group', 'edits', '--task-id', 'report', '--payload', '北京,7天');
-  await start('Edited', '--lts.keep-edits=true', '--title=Daily');
+  await start('Edited', '--title=Daily');
   expect(await stored()).toBe('Daily: 北京,7天');
-  await start('Edited');
+  await start('Edited', '--lts.keep-edits=false');
   expect(await stored()).toBe('Report: all');
 });
 

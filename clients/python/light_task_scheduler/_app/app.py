@@ -116,17 +116,17 @@ class App(Hooks):
         worker._after_start = self._check_schedules
         return worker
 
-    def apply(self, owner: str, revision: int, *, keep_edits: bool = False) -> Json:
+    def apply(self, owner: str, revision: int, *, keep_edits: bool = True) -> Json:
         """Makes the declared schedules the only ones of this owner. Returns `changes` and `superseded`.
 
         The revision starts at 1 and grows with each deployment. A lower one changes nothing.
-        With `keep_edits`, a field that was edited in the console stays until its declaration changes.
+        A field that an operator has edited stays until its declaration changes, unless `keep_edits` is False.
         """
         result = apply_schedules(self.client, owner, revision, self._schedules, keep_edits)
         self._has_applied = True
         return result
 
-    async def aapply(self, owner: str, revision: int, *, keep_edits: bool = False) -> Json:
+    async def aapply(self, owner: str, revision: int, *, keep_edits: bool = True) -> Json:
         return await off_loop(lambda: self.apply(owner, revision, keep_edits=keep_edits))
 
     def receive(self, group: str, handler: Callable[[JobResult], object], stop: threading.Event | None = None) -> None:

@@ -1,7 +1,7 @@
 """The parts that the worker commands share."""
 
 import logging
-from argparse import ArgumentParser
+from argparse import ArgumentParser, BooleanOptionalAction
 
 from .._durations import seconds_of
 from .._errors import LtsError
@@ -34,19 +34,21 @@ def add_worker_flags(parser: ArgumentParser) -> None:
         parser.add_argument(f"--{name.replace('_', '-')}", **settings)
     parser.add_argument("--owner", help="first apply the declared schedules under this name")
     parser.add_argument("--revision", type=int, help="number of the deployment, for --owner")
-    parser.add_argument("--keep-edits", action="store_true", help="keep what was edited in the console, for --owner")
+    parser.add_argument("--keep-edits", action=BooleanOptionalAction, help="keep the edits of operators (the default)")
 
 
 def owner_flags_error(flags: Json) -> str:
     if (flags["owner"] is None) != (flags["revision"] is None):
         return "give --owner and --revision together"
-    return "--keep-edits needs --owner" if flags["keep_edits"] and flags["owner"] is None else ""
+    if flags["keep_edits"] is not None and flags["owner"] is None:
+        return f"--{'' if flags['keep_edits'] else 'no-'}keep-edits needs --owner"
+    return ""
 
 
 def apply_by_flags(app: App, flags: Json) -> None:
     if flags["owner"] is not None:
         set_up_logs()
-        app.apply(flags["owner"], flags["revision"], keep_edits=flags["keep_edits"])
+        app.apply(flags["owner"], flags["revision"], keep_edits=flags["keep_edits"] is not False)
 
 
 def worker_options(flags: Json) -> Json:

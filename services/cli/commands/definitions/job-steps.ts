@@ -45,11 +45,9 @@ export async function jobStep(given: Job, target: Target, force: boolean): Promi
   const set = givenFields(known.job ?? {});
   const fields = changeableFields.filter((field) => field in job || field in set);
   const request = { ...name, instance_id: newId(), job: definition, fields, version: known.version };
-  const undone = `${name.node_group}/${name.task_id} belongs to ${known.owner}, whose next start undoes this change, unless it applies with keep_edits`;
   return {
     ...step,
     ...warned,
-    ...(known.owner !== '' && { warnings: [...(warned ? warned.warnings : []), undone] }),
     outcome: 'CHANGED',
     changes,
     run: async (warn) => {

@@ -77,10 +77,6 @@ function ScheduleEditor({ schedule, group, task }: { schedule: Schedule; group: 
     return undefined;
   };
   const changed = differing(opened.job ?? {}, schedule.job ?? {}).filter((name) => name !== 'instance_id');
-  const warnings = [
-    schedule.owner && changeTexts.owned(schedule.owner),
-    isOutdated && changeTexts.changedMeanwhile(changed.join(', ')),
-  ];
-  const warning = warnings.filter(Boolean).join(' ') || undefined;
+  const warning = isOutdated ? changeTexts.changedMeanwhile(changed.join(', ')) : undefined;
   return <JobForm start={before} warning={warning} review={review} isEdit button={t.save} submit={submit} />;
 }

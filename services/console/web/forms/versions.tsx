@@ -94,12 +94,7 @@ export function VersionList({ schedule }: { schedule: Schedule }): JSX.Element |
     const values = new Set(versions.slice(0, index).flatMap((each) => each.changed_values ?? []));
     ask({
       title: t.backTitle(task),
-      body: (
-        <>
-          <Changes before={now} after={job} isOpen values={[...values]} note={changeTexts.valueRestored} />
-          {schedule.owner && <p class="warn">{changeTexts.owned(schedule.owner)}</p>}
-        </>
-      ),
+      body: <Changes before={now} after={job} isOpen values={[...values]} note={changeTexts.valueRestored} />,
       button: t.backToThis,
       run: async () => {
         const numbers = { version: num(current.version), restore_version: num(versions[index]?.version) };

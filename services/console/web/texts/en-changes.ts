@@ -31,8 +31,6 @@ export const enChanges = {
   resumeHelp: 'It fires at its times again, and its sleeping runs go on. Times that have passed do not run.',
   releaseTitle: (task: string): string => `Release ${task}?`,
   releaseHelp: 'The steps that are ready begin at once.',
-  owned: (owner: string): string =>
-    `The application ${owner} declares this schedule. Its next apply undoes this change, unless it uses the option keep_edits. Without that option, change the code too.`,
   ownedDelete: (owner: string): string =>
     `The application ${owner} declares this schedule, and can create it again. Remove it from the code too.`,
   changedMeanwhile: (fields: string): string =>

@@ -32,8 +32,6 @@ export const zhChanges: typeof enChanges = {
   resumeHelp: '它将重新按时触发，休眠中的运行会继续。已过去的时间不会补跑。',
   releaseTitle: (task) => `放行 ${task}？`,
   releaseHelp: '已就绪的步骤将立即开始。',
-  owned: (owner) =>
-    `此定时计划由应用 ${owner} 声明。除非它使用 keep_edits 选项，否则下次应用定义时会撤销此修改。未使用该选项时，请同时修改代码。`,
   ownedDelete: (owner) => `此定时计划由应用 ${owner} 声明，可能被重新创建。请同时从代码中移除。`,
   changedMeanwhile: (fields) => `此定时计划已被他人修改${fields && `：${fields}`}。保存时将合并双方的修改。`,
   conflicts: (fields) => `双方都修改了 ${fields}。保存将丢弃对方在这些位置的修改。`,

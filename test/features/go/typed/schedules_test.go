@@ -44,7 +44,7 @@ func TestKeepEditsAndOverlap(t *testing.T) {
 		return lts.Sleep(day)
 	})
 	s.StartWorker(s.worker)
-	apply := func(revision int64, keepEdits bool) {
+	apply := func(revision int64, keepEdits any) {
 		options := lts.ApplyOptions{Owner: "shop", Revision: revision, KeepEdits: keepEdits}
 		must(s.client.ApplySchedules(ctx, options, long.Schedule("long", "tick", lts.Cron("0 8 * * *", ""), lts.Overlap(lts.Concurrent))))
 	}
@@ -53,7 +53,7 @@ func TestKeepEditsAndOverlap(t *testing.T) {
 	if output, err := edit.CombinedOutput(); err != nil {
 		t.Fatal(string(output))
 	}
-	apply(2, true)
+	apply(2, nil)
 	s.Advance(3 * time.Hour)
 	equal(t, len(s.effects()), 3)
 	apply(3, false)

@@ -33,17 +33,48 @@ def test_a_schedule_of_a_user(lts, app, note, effects):
     assert effects[4:] == ["c"]
 
 
-@pytest.mark.parametrize("keep_edits, runs", [(True, 24), (False, 1)])
-def test_keep_edits(lts, app, note, effects, keep_edits, runs):
+@pytest.mark.parametrize("options, runs", [({}, 24), ({"keep_edits": True}, 24), ({"keep_edits": False}, 1)])
+def test_keep_edits(lts, app, note, effects, options, runs):
     lts.reset(now=new_year)
     note.using(cron="0 8 * * *").schedule("tick")
-    app.apply("shop", 1, keep_edits=keep_edits)
+    app.apply("shop", 1, **options)
     edit = {"node_group": "shop", "task_id": "note", "job": {"cron_expression": "30 * * * *"}}
     lts.client.call("ScheduleService/UpdateSchedule", edit)
-    app.apply("shop", 2, keep_edits=keep_edits)
+    app.apply("shop", 2, **options)
     with lts.worker(app, schedules=False):
         lts.advance("1d")
     assert len(effects) == runs
+
+
+def test_a_bare_number_passes_only_in_a_schedule_that_is_applied_unchanged(lts, app, note, effects):
+    lts.reset(now=new_year)
+    daily = note.using(cron="0 8 * * *")
+    daily.using(fields={"execution_timeout": 30_000}).schedule("tick")
+    with pytest.raises(ValueError, match='no unit; give a timedelta, or "30000s" or "30000ms"'):
+        app.apply("shop", 1)
+    assert app.schedules.get("note") is None
+    numbered = app._schedules.pop()
+    daily.using(timeout="30s").schedule("tick")
+    app.apply("shop", 1)
+    app._schedules[:] = [numbered]
+    app.apply("shop", 2)
+    with lts.worker(app, schedules=False):
+        lts.advance("1d")
+    assert effects == ["tick"]
+
+
+@pytest.mark.parametrize("options, error", [
+    ({"at": datetime(2030, 1, 1, 8)}, "has no time zone"),
+    ({"fields": {"retry_policy": {"delays": [5]}}}, "delays is 5, which has no unit"),
+])
+def test_an_unclear_time_is_refused(lts, app, note, effects, options, error):
+    lts.reset(now=new_year)
+    with pytest.raises(ValueError, match=error):
+        note.using(**options).submit("unclear")
+    note.using(at=new_year.replace(hour=8), fields={"execution_timeout": 0}).submit("clear")
+    with lts.worker(app):
+        lts.advance("2d")
+    assert effects == ["clear"]
 
 
 @pytest.mark.parametrize("overlap, runs", [("DISCARD_LATER", 1), ("CONCURRENT", 3)])

@@ -163,7 +163,7 @@ public final class Client implements AutoCloseable {
   }
 
   public ScheduleClient schedules(String group) {
-    return new ScheduleClient(this, group, false);
+    return new ScheduleClient(this, group, true);
   }
 
   public LimitClient limits(String group) {

@@ -32,7 +32,7 @@ public record LtsProperties(
     @DefaultValue("") String owner,
     @DefaultValue("1") long revision,
     @DefaultValue WorkerSettings worker,
-    @DefaultValue("false") boolean keepEdits,
+    @DefaultValue("true") boolean keepEdits,
     @DefaultValue("true") boolean enabled) {
 
   public LtsProperties {
