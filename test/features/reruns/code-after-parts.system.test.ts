@@ -53,6 +53,21 @@ describe.each<Job>([sharded('closing'), { workflow: { steps: [{ name: 'bill', jo
       expect([third.paid, closes.length, await bank.stateOf(third.id)]).toEqual([[], 1, 'SUCCEEDED']);
     });
 
+    it('waits for a failed part without saved work that the retry leaves out', async () => {
+      const { bank, id, open, closes } = await failedMonth(job, ['charge z']);
+      const left = open.splice(1);
+      const second = await bank.retry(id);
+      expect([closes.length, await bank.stateOf(second.id)]).toEqual([0, 'FAILED']);
+      expect(await messageOf(bank)).toContain('left out failed parts');
+      open.push(...left);
+      const third = await bank.retry(second.id);
+      expect([third.paid, closes.length, await bank.stateOf(third.id)]).toEqual([
+        ['charge z', 'book z'],
+        1,
+        'SUCCEEDED',
+      ]);
+    });
+
     it('runs if the retry adds that part where the first run did', async () => {
       const { bank, id, closes } = await failedMonth(job);
       const second = await bank.retry(id, onlyFailed);

@@ -8,8 +8,10 @@ import { withRepeated } from '../../store/find-runs.js';
 
 const maxNames = 100;
 const byId = '"lts job retry ID" unless another part has done its work';
-const atWaitError = `the runner has left out partly done parts; make it add them before this wait, or finish each with ${byId}; then retry this run`;
-const atEndError = `it has left out partly done parts; finish each with ${byId}, and leave this run failed`;
+const atWaitError = (kind: string): string =>
+  `the runner has left out ${kind} parts; make it add them before this wait, or finish each with ${byId}; then retry this run`;
+const atEndError = (kind: string): string =>
+  `it has left out ${kind} parts; finish each with ${byId}, and leave this run failed`;
 
 const deletedPartsError = `${earlierRunGone}; half-done parts: `;
 
@@ -30,15 +32,16 @@ export interface LeftOutDeps {
 /** The newest check of each attempt after a wait. A worker asks again if its call times out. */
 const waitChecks = new WeakMap<Execution, { endedWait: number; error: Promise<Failure | undefined> }>();
 
-/** Returns the error of a rerun that reports a success without a half-done part. Logs the other parts that it lacks. */
+/** Returns the error of a rerun that reports a success without a part that it owes. Logs the other parts that it lacks. */
 export async function leftOutParts(
   { store, logs, clock }: LeftOutDeps,
   { id, nodeGroup, attempt }: Execution,
 ): Promise<Failure | undefined> {
   const owed = await owedBy(store, id);
   if (owed === undefined) return undefined;
-  if (owed.others.length > 0) {
-    const text = `the runner has left out failed parts: ${listOf(owed.others.map(labelOf))}`;
+  const dropped = owed.others.filter(({ isRequired }) => !isRequired);
+  if (dropped.length > 0) {
+    const text = `the runner has left out failed parts: ${listOf(dropped.map(labelOf))}`;
     const line = {
       instance_id: id,
       attempt,
@@ -55,14 +58,13 @@ export async function leftOutParts(
   return error && { message: `the runner has completed, but ${error.message}`, endCause };
 }
 
-/** Returns the error of a rerun that lacks a half-done part at the end of a wait, so that the code after it does not run. */
+/** Returns the error of a rerun that lacks a part that it owes at the end of a wait, so that the code after it does not run. */
 export async function leftOutAtWait(
   store: OwedStore,
   execution: Execution,
   endedWait: number,
 ): Promise<Failure | undefined> {
-  const { inherited } = execution.policy;
-  if (!inherited || (inherited.halfDone.length === 0 && !inherited.isPartial)) return undefined;
+  if (!execution.policy.inherited) return undefined;
   const known = waitChecks.get(execution);
   if (known?.endedWait === endedWait) return known.error;
   // The runner may have skipped waits.
@@ -78,9 +80,14 @@ async function owedBy(store: OwedStore, id: string, endedWait?: number): Promise
   return own && findOwedParts(store, (await withRepeated(store, own)).slice(1), own, endedWait);
 }
 
-function errorOf({ halfDone, deleted, isPartial }: OwedParts, halfDoneText: string): Failure | undefined {
+function errorOf(
+  { halfDone, others, deleted, isPartial }: OwedParts,
+  textOf: (kind: string) => string,
+): Failure | undefined {
   const more = isPartial ? ', and perhaps others' : '';
-  if (halfDone.length > 0) return { message: `${halfDoneText}: ${listOf(halfDone.map(labelOf))}${more}` };
+  if (halfDone.length > 0) return { message: `${textOf('partly done')}: ${listOf(halfDone.map(labelOf))}${more}` };
+  const required = others.filter(({ isRequired }) => isRequired);
+  if (required.length > 0) return { message: `${textOf('failed')}: ${listOf(required.map(labelOf))}` };
   const names = deleted.map((key) => (typeof key === 'string' ? key : `number ${key[1]}`));
   if (names.length === 0 && !isPartial) return undefined;
   const list = names.length > 0 ? listOf(names) + more : 'unknown, because that run had too many parts';

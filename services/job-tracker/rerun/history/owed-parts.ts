@@ -1,6 +1,7 @@
 /*
  * In a rerun, a runner may leave out a part that has failed, for example because its query for open work no longer finds it.
- * That may be meant. But if the part has saved work, the rerun must not succeed until it is finished.
+ * If the part has saved work, the rerun must not succeed until it is finished. Neither must it without a part of `addParts`,
+ * whose failure no code has accepted, unless the rerun has another payload.
  * The runner may add the part until it ends. But the code after a wait relies on the parts before it, so a part is also
  * owed at the wait whose number it had in the earlier run (`Parent.wait_number`).
  *
@@ -11,7 +12,7 @@ import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import { lacksDeletedParts } from '../../../../shared/job/ends/end-cause.js';
 import { lastWaitNumber } from '../../../../shared/job/repeats.js';
 import { runStates } from '../../../../shared/job/run-states.js';
-import { isJobPart } from '../../../../shared/workflow/batches.js';
+import { batchOf, isJobPart } from '../../../../shared/workflow/batches.js';
 import { hasSavedSteps } from '../../../../shared/workflow/journal.js';
 import { contentHashOf } from '../../../../shared/workflow/part-content.js';
 import { withReruns } from '../../store/find-runs.js';
@@ -39,8 +40,8 @@ export interface OwedPart {
 /** The failed parts of a chain of runs whose place no later part has taken. */
 export interface OwedParts {
   halfDone: (OwedPart & { key: PartKey })[];
-  /** Parts without saved work. */
-  others: OwedPart[];
+  /** Parts without saved work. A rerun cannot succeed without those that are required. */
+  others: (OwedPart & { isRequired: boolean })[];
   /** Half-done parts of deleted runs. */
   deleted: PartKey[];
   /** Whether there may be further half-done parts. */
@@ -142,10 +143,11 @@ async function notInPlace(store: OwedStore, rows: readonly InstanceRow[], later:
 async function addIfOwed(
   store: OwedStore,
   { halfDone, others }: OwedParts,
-  { id, taskId: name, isDisplaced }: Candidate,
+  candidate: Candidate,
   run: Run,
   later: readonly Run[],
 ): Promise<void> {
+  const { id, taskId: name, isDisplaced } = candidate;
   const part = await store.status.findInstance({ id });
   const versions = await withReruns(store, part ? [part] : []);
   const last = versions.at(-1);
@@ -159,7 +161,13 @@ async function addIfOwed(
   const key = isHalfDone || later.length > 0 ? await run.positions.keyOf(name) : name;
   if (key === name ? isDisplaced : await hasKey(later, key)) return;
   if (isHalfDone) halfDone.push({ name, id: last.id, key });
-  else others.push({ name, id: last.id });
+  else others.push({ name, id: last.id, isRequired: !batchOf(candidate) && hasSamePayload(run, later[0]) });
+}
+
+function hasSamePayload(run: Run, rerun: Run | undefined): boolean {
+  return (
+    run.job !== undefined && rerun?.job !== undefined && decodeJob(run.job).payload.equals(decodeJob(rerun.job).payload)
+  );
 }
 
 async function hasKey(runs: readonly Run[], key: PartKey): Promise<boolean> {
