@@ -11,6 +11,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"light-task-scheduler/lts/internal/journal"
 	"light-task-scheduler/lts/ltspb"
 )
 
@@ -30,6 +31,7 @@ type attemptParts struct {
 	stop   context.CancelCauseFunc
 
 	keyWarning, lossWarning sync.Once
+	failures                journal.Failures
 
 	mutex sync.Mutex
 	// lastPart is the id of the newest part, which a restored store loses first.
@@ -68,7 +70,8 @@ func (p *attemptParts) runBatch(ctx context.Context, batch string, parts []Part,
 	if err != nil {
 		return EndedParts{}, err
 	}
-	return EndedParts{Failed: int(end.Failed), parts: p, batch: batch, token: end.NextPageToken}, nil
+	p.failures.Note(batch, int(end.Failed))
+	return EndedParts{failed: int(end.Failed), parts: p, batch: batch, token: end.NextPageToken}, nil
 }
 
 func (p *attemptParts) runsElsewhere(part Part) bool {

@@ -62,7 +62,7 @@ func (t JobType[T]) HandleDurable(w *Worker, handler func(context.Context, *Job[
 	}
 	t.Handle(w, func(ctx context.Context, job *Job[T]) error {
 		run := &durableRun{attempt: job.Attempt, defaults: stepDefaults, done: ctx.Done(), batchCalls: map[string]int{}}
-		run.Journal = journal.New(ctx, job.journalCalls)
+		run.Journal = journal.New(ctx, job.journalCalls, &job.parts.failures)
 		job.durable.Store(run)
 		err := run.Open(job.Number == 1)
 		if err == nil {
@@ -75,7 +75,7 @@ func (t JobType[T]) HandleDurable(w *Worker, handler func(context.Context, *Job[
 
 // RunStep calls work with the idempotency key of the step, unless an earlier attempt has stored its result. Each attempt
 // gets the result as it is read from JSON. An error or a panic uses a try, and after the last one RunStep returns a
-// StepError. The options are Retries, RetryDelay, Backoff, Jitter and Timeout.
+// StepError. The options are Retries, RetryDelay, Backoff, Jitter, Timeout and Undoes.
 func RunStep[T any](
 	ctx context.Context, name string, work func(ctx context.Context, key string) (T, error), options ...Option,
 ) (T, error) {
@@ -100,6 +100,13 @@ func RunStep[T any](
 	}
 	return result, nil
 }
+
+// Undoes marks a step of RunStep that takes back earlier work, as a refund does. Once it has run, code that goes on
+// without it fails the run.
+func Undoes() Option { return func(j *ltspb.Job) { j.Workflow = undoesMark } }
+
+// undoesMark carries Undoes through an Option, which can only set fields of a job. No valid job has this workflow.
+var undoesMark = &ltspb.Workflow{Steps: []*ltspb.Step{{Name: "lts.Undoes is an option of RunStep"}}}
 
 // SleepFor suspends a durable run, which holds no worker meanwhile. It returns nil once the sleep is over.
 func SleepFor(ctx context.Context, name string, length time.Duration) error {
@@ -228,7 +235,7 @@ func (r *durableRun) step(ctx context.Context, name string, options []Option, wo
 		if failure := item.GetError(); failure != nil && !failure.HasRun && ctx.Err() == context.Canceled {
 			return r.Interruption(ctx)
 		}
-		result = item.GetResult().GetJson()
+		result, item.Undoes = item.GetResult().GetJson(), settings.Workflow == undoesMark
 		return r.record(name, item, began)
 	})
 	return result, err
@@ -248,8 +255,10 @@ func (r *durableRun) runParts(ctx context.Context, batch string, parts []Part, o
 			return err
 		})
 		// A replay may have given further parts.
-		if err == nil && ended.Failed > 0 && answer.Result == `{"failed":0}` {
-			_, err = r.step(ctx, name+" (later)", nil, func(context.Context, string) (any, error) { return failedParts(ended), nil })
+		if err == nil && ended.failed > 0 && answer.Result == `{"failed":0}` {
+			if answer, err = r.begin(ctx, name+" (later)"); err == nil && answer.State == mayRun {
+				err = r.record(name+" (later)", batchItem(ended), time.Now())
+			}
 		}
 		return err
 	})
@@ -271,7 +280,7 @@ func (r *durableRun) runBatch(
 		return ended, r.failedCall(ctx, err)
 	}
 	if ended.durable = r; isNew {
-		err = r.record(name, resultItem(failedParts(ended)), began)
+		err = r.record(name, batchItem(ended), began)
 	}
 	return ended, err
 }
@@ -299,7 +308,14 @@ func (r *durableRun) nameOfBatchStep(batch string) string {
 	return "runParts #" + name
 }
 
-func failedParts(ended EndedParts) any { return map[string]int{"failed": ended.Failed} }
+// batchItem returns the report of the step that has waited for a batch.
+func batchItem(ended EndedParts) *ltspb.StepItem {
+	item := resultItem(map[string]int{"failed": ended.failed})
+	if ended.parts.failures.IsUnread(ended.batch) {
+		item.UnreadBatch = ended.batch
+	}
+	return item
+}
 
 // end returns the error that middleware sees. A suspension is none.
 func (r *durableRun) end(ctx context.Context, err error) error {
@@ -327,8 +343,11 @@ func stepSettings(options []Option) (*ltspb.Job, error) {
 		option(job)
 	}
 	settings := &ltspb.Job{MaxRetryTimes: job.MaxRetryTimes, RetryPolicy: job.RetryPolicy, ExecutionTimeout: job.ExecutionTimeout}
+	if job.Workflow == undoesMark {
+		settings.Workflow = undoesMark
+	}
 	if !proto.Equal(job, settings) {
-		return nil, errors.New("lts: a durable step can only have the options Retries, RetryDelay, Backoff, Jitter and Timeout")
+		return nil, errors.New("lts: a durable step can only have the options Retries, RetryDelay, Backoff, Jitter, Timeout and Undoes")
 	}
 	return settings, nil
 }

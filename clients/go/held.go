@@ -88,6 +88,10 @@ func (h *heldAttempt) perform(handler Handler) *ltspb.EndTaskRequest {
 	if err == nil && stop == nil || isSleep(err) {
 		err = cmp.Or(h.parts.awaitEarlierParts(h.ctx), err)
 	}
+	// The next attempt after a sleep may skip the batch. For a durable handler, the JobTracker knows what it has read.
+	if unread := h.parts.failures.Err(); unread != nil && h.attempt.durable.Load() == nil && (err == nil || isSleep(err)) {
+		err = DoNotRetry(unread)
+	}
 	if err != nil {
 		return h.failed(err)
 	}

@@ -32,11 +32,9 @@ type PartsOptions struct {
 	MaxParallel int
 }
 
-// EndedParts is a batch whose parts have all ended.
+// EndedParts is a batch whose parts have all ended. Failed parts fail the run, unless its handler calls Failed or Results.
 type EndedParts struct {
-	// Failed counts the parts that did not succeed.
-	Failed int
-
+	failed       int
 	parts        *attemptParts
 	batch, token string
 	// durable is nil outside of durable handlers.
@@ -61,7 +59,7 @@ func (p PartResult) Decode(into any) error {
 
 // RunParts runs a batch of parts, and waits for them without using a slot. A later attempt or a rerun that gives a name
 // again finds the first part, so only open work runs. The outcome covers every part that was ever given to this batch.
-// Failed parts do not fail the run: check Failed. Return an error of RunParts from the handler.
+// Failed parts fail the run, unless the handler calls Failed or Results. Return an error of RunParts from the handler.
 func (a *Attempt) RunParts(ctx context.Context, batch string, parts []Part, options PartsOptions) (EndedParts, error) {
 	if run := a.durable.Load(); run != nil {
 		return run.runParts(ctx, batch, parts, options)
@@ -104,8 +102,21 @@ func checkName(subject, name string) error {
 	return require(journal.IsValidName(name), subject, name, "1 to 1,000 bytes of UTF-8 without control characters")
 }
 
+// Failed counts the parts that did not succeed.
+func (e EndedParts) Failed() int {
+	e.markRead()
+	return e.failed
+}
+
+func (e EndedParts) markRead() {
+	if e.failed > 0 {
+		e.parts.failures.Read(e.batch, e.failed)
+	}
+}
+
 // Results reads the ends of all parts, in the order in which their names were first stored. Call it in the handler.
 func (e EndedParts) Results(ctx context.Context) ([]PartResult, error) {
+	e.markRead()
 	var results []PartResult
 	for token := e.token; token != ""; {
 		page, err := e.parts.read(ctx, &ltspb.ReadBatchRequest{Batch: e.batch, PageToken: token})

@@ -40,6 +40,10 @@ export interface JournalEntry {
   receives?: true;
   /** The first step that began after the runner had seen this failure or timeout. */
   followedBy?: string;
+  /** Whether the code has declared that the step takes back earlier work. */
+  undoes?: true;
+  /** The batch of a wait whose failed parts the code has not read. Empty once it has. */
+  unreadBatch?: string;
   /** Whether the function of the step has waited for parts, of which some had failed. */
   sawFailedParts?: true;
   /** Set by a worker of 0.25.0 if the run had called `waitForParts` by the end of this step. */

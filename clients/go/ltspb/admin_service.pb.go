@@ -963,7 +963,8 @@ type GroupLimits struct {
 	// Runs the jobs of each limit_key one after the other: by priority, then in the order of their acceptance. A run that
 	// waits for its retry keeps its place.
 	KeyInOrder *bool `protobuf:"varint,7,opt,name=key_in_order,json=keyInOrder,proto3,oneof" json:"key_in_order,omitempty"`
-	// Spaces the starts of all rates of the group and of its keys evenly: unused starts are saved for 20 ms only.
+	// Spaces the starts of all rates of the group and of its keys evenly: unused starts are saved for 20 ms only. This is the
+	// default. False allows a burst of one second's starts.
 	EvenStarts *bool `protobuf:"varint,8,opt,name=even_starts,json=evenStarts,proto3,oneof" json:"even_starts,omitempty"`
 	// Time from the end of a run to the erasure of its content, as by EraseJobs. A run with an undelivered result waits
 	// for its delivery. Milliseconds, from a minute to 3,660 days.

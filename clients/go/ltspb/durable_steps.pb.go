@@ -274,7 +274,8 @@ type DurableStep struct {
 	Error *DurableStepError `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`
 	// SUCCEEDED, for a wait: the signal or message that has ended it. A signal has no `message_id`.
 	Received *RunMessage `protobuf:"bytes,5,opt,name=received,proto3" json:"received,omitempty"`
-	// True if the step may be a compensation. The code must reach it again before it begins anything new; see `unreached`.
+	// True if the step has `undoes`, or may be a compensation in a run that has failed. The code must reach it again before it
+	// begins anything new; see `unreached`.
 	Required bool `protobuf:"varint,6,opt,name=required,proto3" json:"required,omitempty"`
 	// MAY_RUN: the idempotency key of the step.
 	Key           string `protobuf:"bytes,7,opt,name=key,proto3" json:"key,omitempty"`
@@ -622,7 +623,14 @@ type StepItem struct {
 	// there is one. The run then fails, because new code must not go on as if an earlier compensation had not happened.
 	Unreached string `protobuf:"bytes,7,opt,name=unreached,proto3" json:"unreached,omitempty"`
 	// With `result` and `error`: time for which the try has run, in milliseconds. It is for display.
-	Duration      int64 `protobuf:"varint,8,opt,name=duration,proto3" json:"duration,omitempty"`
+	Duration int64 `protobuf:"varint,8,opt,name=duration,proto3" json:"duration,omitempty"`
+	// With `result`: true if the step takes back earlier work, as a refund does. It is `required` from then on.
+	Undoes bool `protobuf:"varint,9,opt,name=undoes,proto3" json:"undoes,omitempty"`
+	// With `result`, for the step that waits for a batch: the name of that batch, if it has failed parts that the code has
+	// not read. Unless `read_batches` names it later, the `end` of a success fails the run.
+	UnreadBatch string `protobuf:"bytes,10,opt,name=unread_batch,json=unreadBatch,proto3" json:"unread_batch,omitempty"`
+	// Names of the batches whose failures the code has read since the last report.
+	ReadBatches   []string `protobuf:"bytes,11,rep,name=read_batches,json=readBatches,proto3" json:"read_batches,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -730,6 +738,27 @@ func (x *StepItem) GetDuration() int64 {
 	return 0
 }
 
+func (x *StepItem) GetUndoes() bool {
+	if x != nil {
+		return x.Undoes
+	}
+	return false
+}
+
+func (x *StepItem) GetUnreadBatch() string {
+	if x != nil {
+		return x.UnreadBatch
+	}
+	return ""
+}
+
+func (x *StepItem) GetReadBatches() []string {
+	if x != nil {
+		return x.ReadBatches
+	}
+	return nil
+}
+
 type isStepItem_Kind interface {
 	isStepItem_Kind()
 }
@@ -756,7 +785,8 @@ type StepItem_Wait struct {
 }
 
 type StepItem_End struct {
-	// The job's code has ended. Send this before EndTask if the code has thrown, or if there is an `unreached` step.
+	// The job's code has ended. Send this before EndTask if the code has thrown, if there is an `unreached` step, or if a
+	// batch has had failed parts.
 	End *StepsEnd `protobuf:"bytes,6,opt,name=end,proto3,oneof"`
 }
 
@@ -1153,7 +1183,7 @@ const file_ltspb_durable_steps_proto_rawDesc = "" +
 	"instanceId\x12\x18\n" +
 	"\aattempt\x18\x04 \x01(\x05R\aattempt\x12#\n" +
 	"\rfencing_token\x18\x05 \x01(\x03R\ffencingToken\x12%\n" +
-	"\x05items\x18\x06 \x03(\v2\x0f.ltspb.StepItemR\x05items\"\x9d\x02\n" +
+	"\x05items\x18\x06 \x03(\v2\x0f.ltspb.StepItemR\x05items\"\xfb\x02\n" +
 	"\bStepItem\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x05begin\x18\x02 \x01(\bH\x00R\x05begin\x12+\n" +
@@ -1162,7 +1192,11 @@ const file_ltspb_durable_steps_proto_rawDesc = "" +
 	"\x04wait\x18\x05 \x01(\v2\x0f.ltspb.StepWaitH\x00R\x04wait\x12#\n" +
 	"\x03end\x18\x06 \x01(\v2\x0f.ltspb.StepsEndH\x00R\x03end\x12\x1c\n" +
 	"\tunreached\x18\a \x01(\tR\tunreached\x12\x1a\n" +
-	"\bduration\x18\b \x01(\x03R\bdurationB\x06\n" +
+	"\bduration\x18\b \x01(\x03R\bduration\x12\x16\n" +
+	"\x06undoes\x18\t \x01(\bR\x06undoes\x12!\n" +
+	"\funread_batch\x18\n" +
+	" \x01(\tR\vunreadBatch\x12!\n" +
+	"\fread_batches\x18\v \x03(\tR\vreadBatchesB\x06\n" +
 	"\x04kind\"I\n" +
 	"\n" +
 	"StepResult\x12\x12\n" +

@@ -972,7 +972,7 @@ type Job struct {
 	// Output only. Shard that this job processes.
 	Shard *Shard `protobuf:"bytes,35,opt,name=shard,proto3" json:"shard,omitempty"`
 	// Internal. Id of an earlier run of this job. Parts and shards that succeeded in it do not run again; see `repeats`
-	// of Parent. Written by the scheduler (`only_failed` of RetryJobs).
+	// of Parent. Written by the scheduler (RetryJobs).
 	Repeats string `protobuf:"bytes,36,opt,name=repeats,proto3" json:"repeats,omitempty"`
 	// Internal. Result of this part in the earlier run that is being repeated. The worker reports it as a success without
 	// calling the runner. Written by the scheduler.

@@ -9,8 +9,7 @@
     resize.submit("a.png")
     app.worker(threads=4).run()
 
-Every duration can be a text such as "30s", or a timedelta. A number is seconds, but in fields of jobs it is
-milliseconds, as in the contract.
+Every duration can be a text such as "30s", or a timedelta. A number is seconds, but fields of jobs refuse it.
 """
 
 import sys
@@ -30,9 +29,9 @@ from ._app.status import JobResult, PartCounts, RunState, RunStatus
 from ._app.workflow import Step, Workflow
 from ._client import Client
 from ._durable.items import Received, StepOptions
+from ._ended_parts import EndedParts, PartResult
 from ._errors import BatchFailed, DoNotRetry, JobFailed, LtsError, RetryLater, Sleep, StepFailed, Stopped, Suspended
 from ._logs import TaskLogHandler
-from ._parts import EndedParts, PartResult
 from ._task import Period, Shard, Task
 from ._worker import Worker
 

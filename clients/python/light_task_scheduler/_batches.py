@@ -7,15 +7,18 @@ import time
 from collections.abc import Iterable, Iterator, Mapping, Sized
 from typing import Any
 
+from ._ended_parts import EndedParts, Failures, PartResult
 from ._errors import DoNotRetry
-from ._parts import EndedParts, PartResult, Parts
+from ._parts import Parts
 from ._texts import name_refusal
 from ._values import Json, truncated_kind
 
 _MAX_PARALLEL_PARTS = 1_000
 
 
-def run_batch(parts: Parts, name: str, given: Iterable[Mapping[str, Any]], max_parallel: int) -> EndedParts:
+def run_batch(
+    parts: Parts, name: str, given: Iterable[Mapping[str, Any]], max_parallel: int, failures: Failures
+) -> EndedParts:
     if refusal := name_refusal("the name of a batch", name):
         raise DoNotRetry(refusal)
     if not 0 <= max_parallel <= _MAX_PARALLEL_PARTS:
@@ -28,7 +31,8 @@ def run_batch(parts: Parts, name: str, given: Iterable[Mapping[str, Any]], max_p
         parts.add_to_batch(name, window.next_turn())
     end = _wait_for("ended", parts, name, **({"max_parallel": window.max_parallel} if window.max_parallel else {}))
     parts.require_stored()
-    return EndedParts(end.get("failed", 0), functools.partial(_batch_results, parts, name, end["next_page_token"]))
+    results = functools.partial(_batch_results, parts, name, end["next_page_token"])
+    return failures.watch(name, end.get("failed", 0), results)
 
 
 class _PartWindow:

@@ -4,9 +4,10 @@ import itertools
 import json
 import time
 from collections.abc import Iterable, Iterator, Mapping
-from typing import Any, Callable, NamedTuple
+from typing import Any
 
 from ._client import Client, is_refused, may_repeat
+from ._ended_parts import Failures
 from ._errors import DoNotRetry, LtsError, Stopped
 from ._http import CALL_TIMEOUT, retry_pause
 from ._jobs import batches, written_job
@@ -32,23 +33,6 @@ _OUTCOME_PREFIX = "ATTEMPT_OUTCOME_"
 _KEPT_PREFIX = "the worker stopped during the wait for the parts; the runner had returned "
 
 
-class PartResult(NamedTuple):
-    """The end of one part. `result` is its result or its error as text, and `Job.result` reads the typed result."""
-
-    name: str
-    instance_id: str
-    succeeded: bool
-    result: str
-    truncated: bool
-
-
-class EndedParts(NamedTuple):
-    """`failed` counts the parts that did not succeed. `results()` lists all in the order in which they were stored."""
-
-    failed: int
-    results: Callable[..., list[PartResult]]
-
-
 class Parts:
     """A part has a name within its run, so a later attempt that adds it again finds the first one."""
 
@@ -60,6 +44,8 @@ class Parts:
         self._warns_of_loss = self._job.get("on_worker_loss") == "ON_WORKER_LOSS_FAIL"
         # Failed parts that the runner had handled, according to a kept end.
         self._seen_failures = 0
+        #: The failures of the batches. A durable job has its own in its journal.
+        self.failures = Failures()
         #: For each batch, the ids of the given parts that `add` had stored.
         self.joined: dict[str, set[str]] = {}
         self._warns_of_key = bool(self._job.get("limit_key") or self._job.get("root_run", {}).get("under_key"))
@@ -117,6 +103,9 @@ class Parts:
     def finish(self, ending: Json) -> Json:
         """Returns the end of a runner that has returned or sleeps, after the parts that it has not waited for."""
         seen = self._seen_failures
+        # This also fails a run that sleeps, because its next attempt may skip the batch.
+        if unread := self.failures.error():
+            ending = {"outcome": "FAILED", "message": unread}
         try:
             unseen = self._wait() - seen if self._must_wait and not self.is_part else 0
         except Stopped:
@@ -130,6 +119,8 @@ class Parts:
             return end
         if unseen > 0:
             raise DoNotRetry(f"{unseen} {'part' if unseen == 1 else 'parts'} did not succeed")
+        if unread:
+            raise DoNotRetry(unread)
         return ending
 
     def kept_ending(self) -> Json | None:

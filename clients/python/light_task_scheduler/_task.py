@@ -15,9 +15,10 @@ from ._checkpoint_writer import CheckpointWriter
 from ._checkpoints import read_checkpoint, written_checkpoint
 from ._client import Client
 from ._durations import Duration, seconds_of
+from ._ended_parts import EndedParts
 from ._errors import DoNotRetry
 from ._link import Link
-from ._parts import EndedParts, Parts
+from ._parts import Parts
 from ._transactions import Transactions
 from ._values import Json, sendable, truncated_kind
 
@@ -209,11 +210,11 @@ class Task:
     def run_parts(self, name: str, parts: Iterable[Mapping[str, Any]], *, max_parallel: int = 0) -> EndedParts:
         """Runs parts, each from `Job.part` or with a `name` and the fields of a job, and waits for them without a slot.
 
-        Reports every part that was ever given under this name. Failed parts do not fail the run: check `failed`.
+        Reports every part that was ever given under this name. Failed ones fail the run, unless the code reads them.
         """
         if is_on_event_loop():
             raise DoNotRetry("the wait would block the event loop; use await asyncio.to_thread(task.run_parts, ...)")
-        return run_batch(self._parts, name, parts, max_parallel)
+        return run_batch(self._parts, name, parts, max_parallel, self._parts.failures)
 
     def add_parts(self, parts: Iterable[Mapping[str, Any]]) -> int:
         """Stores further parts of the run without waiting, as a part or shard must, and returns their number.

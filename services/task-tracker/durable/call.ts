@@ -1,5 +1,6 @@
 import type { AsyncResource } from 'node:async_hooks';
 import type { JournalEntry } from '../../../shared/workflow/journal.js';
+import type { UnreadFailures } from '../parts/unread-failures.js';
 import type { PromiseUse } from './promise-use.js';
 import type { Quota } from '../../../shared/workflow/durable/run-limits.js';
 import type { StepPolicy } from './step-options.js';
@@ -24,8 +25,10 @@ export interface Call {
   seenFailures: number;
   quota: Quota;
   isBusy: boolean;
-  /** Whether a `runParts` in the function of the step has reported failed parts. */
-  sawFailedParts?: true;
+  /** The failures that `runParts` has reported in the present try of the step. */
+  batches?: UnreadFailures | undefined;
+  /** The batch that the step waits for, if it has failures that the code has not read. */
+  unreadBatch?: string;
   use: PromiseUse;
   settle: (entry: JournalEntry) => void;
 }

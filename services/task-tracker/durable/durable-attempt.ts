@@ -17,6 +17,7 @@ import {
   jsonOfEntry,
   sleepMessage,
 } from '../../../shared/workflow/journal.js';
+import { UnreadFailures } from '../parts/unread-failures.js';
 import type { JobContext } from '../run/job-context.js';
 import { noteCause } from '../run/noted-cause.js';
 import { DoNotRetry, Outcome } from '../run/outcome.js';
@@ -52,6 +53,8 @@ const runningStep = new AsyncLocalStorage<Call>();
  */
 export class DurableAttempt {
   readonly abort: WatchedSignal;
+  /** The failures of the batches outside of steps. */
+  readonly unread = new UnreadFailures((batch) => this.#journal.read(batch));
   readonly #context: JobContext;
   readonly #clock: Clock;
   readonly #journal: JournalWriter;
@@ -98,6 +101,7 @@ export class DurableAttempt {
     const error = this.#failureOfRunner(end);
     const failure = [error, (error as Error | undefined)?.cause].find((each) => each instanceof StepFailed);
     if (error) await this.#journal.failAt(failure?.step);
+    else if (end === this.#end && 'value' in end && !this.unread.isEmpty) await this.#journal.requireRead();
     if ('value' in end) return end.value;
     throw end.error;
   }
@@ -131,10 +135,16 @@ export class DurableAttempt {
     return this.hold(failures.length === 0 ? add() : this.#journal.beforeStep(name, failures).then(add));
   }
 
-  /** Notes in the entry of the running step that its batch has failed parts. */
-  noteFailedParts(): void {
+  /** The failures of the batches inside the running step, which must read them itself. Undefined outside of steps. */
+  get unreadInStep(): UnreadFailures | undefined {
     const call = this.#stepAround();
-    if (call !== undefined) call.sawFailedParts = true;
+    return call && (call.batches ??= new UnreadFailures());
+  }
+
+  /** Notes in the entry of the running step, which waits for this batch, whether that has unread failures. */
+  noteWait(batch: string): void {
+    const call = this.#stepAround();
+    if (call !== undefined && this.unread.has(batch)) call.unreadBatch = batch;
   }
 
   /** Stops the turns during work that each attempt repeats, so that its duration decides no race. */
@@ -384,13 +394,26 @@ export class DurableAttempt {
       order.scope.runInAsyncScope(() => runningStep.run(call, order.work, { key, signal }));
     const [earlier, beganAt] = [this.#journal.find(name), this.#context.now()];
     const tries = earlier?.tries ?? 0;
+    call.batches = undefined;
     let entry = await tryStep(this.#context, this.abort, { ...order, name, work, tries, key, clock: this.#clock });
+    entry = withMarks(entry, call, tries);
     const overLimit = this.#limits.book(resultBytes([entry]), call.quota);
     if (overLimit) entry = { name, error: overLimit, tries: tries + 1, isUnsaved: true };
     if (tries > 0) entry.tries ??= tries;
     entry.span = spanOf(earlier, beganAt, this.#context.now());
-    await this.#journal.record(call.sawFailedParts ? { ...entry, sawFailedParts: true } : entry);
+    await this.#journal.record(hasSeenFailedParts(call) ? { ...entry, sawFailedParts: true } : entry);
   }
+}
+
+/** Completes the entry of a try that has succeeded. Failed parts that the try has not read fail its step for good. */
+function withMarks(entry: JournalEntry, { name, order, batches, unreadBatch }: Call, tries: number): JournalEntry {
+  if (entry.error !== undefined) return entry;
+  if (batches?.error !== undefined) return { name, error: { message: batches.error }, tries: tries + 1 };
+  return { ...entry, ...('work' in order && order.undoes && { undoes: true }), ...(unreadBatch && { unreadBatch }) };
+}
+
+function hasSeenFailedParts({ batches }: Call): boolean {
+  return batches?.isEmpty === false;
 }
 
 function waitsOf(calls: readonly Call[]): WaitCall[] {

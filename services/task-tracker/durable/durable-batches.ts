@@ -16,11 +16,8 @@ export function durableBatches(
   const calls = new Map<string, number>();
   return async (name, parts, options) => {
     const { batches } = context.parts;
-    if (attempt.isInStep) {
-      const ended = await batches.run(name, parts, options);
-      if (ended.failed > 0) attempt.noteFailedParts();
-      return ended;
-    }
+    const { unreadInStep } = attempt;
+    if (unreadInStep) return batches.run(name, parts, options, unreadInStep);
     const count = (calls.get(name) ?? 0) + 1;
     calls.set(name, count);
     // Without quotes, the batch `mails (2)` would pass for the second call of `mails`.
@@ -39,10 +36,13 @@ export function durableBatches(
       () => false,
     );
     let ended: EndedParts | undefined;
+    let summary: EndedParts | undefined;
     const wait = async (): Promise<{ failed: number }> => {
       // An error of the parts' source is none of this step, and must not stay in the journal. It is thrown below.
       if (!(await areAllGiven)) return { failed: 0 };
       ended ??= await batches.wait(name, (page) => attempt.hold(page));
+      summary ??= attempt.unread.watch(name, ended);
+      attempt.noteWait(name);
       return { failed: ended.failed };
     };
     // It repeats no work, so it is tried again even in a run that works at most once.
@@ -51,6 +51,6 @@ export function durableBatches(
     // A replay may have given further parts.
     if ((await attempt.hold(wait())).failed > 0 && stored.failed === 0) await step(`${entry} (later)`, wait);
     if (invalid) throw invalid;
-    return ended as EndedParts;
+    return summary as EndedParts;
   };
 }

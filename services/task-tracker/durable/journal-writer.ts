@@ -11,6 +11,7 @@ import {
   stepKeyOf,
 } from '../../../shared/workflow/durable/resume-journal.js';
 import type { Journal, JournalEntry } from '../../../shared/workflow/journal.js';
+import { recordsOfRead, unreadEnding } from '../../../shared/workflow/unread-parts.js';
 import type { DecodedJob } from '../run/decoded-job.js';
 import { DoNotRetry } from '../run/outcome.js';
 
@@ -94,6 +95,20 @@ export class JournalWriter {
     this.#log.append(entry, message);
     if (entry.until === undefined) this.#undelivered.add(entry);
     return this.#save({}, `step ${entry.name} has run, but cannot be saved`);
+  }
+
+  /** Notes for the next save that the code has read the failed parts of a batch. */
+  read(batch: string): void {
+    for (const record of recordsOfRead(this.entries, [batch])) this.#log.append(record);
+  }
+
+  /** Fails a run that returns with unread failed parts, and prepares its retry. */
+  async requireRead(): Promise<void> {
+    const ending = unreadEnding(this.entries);
+    if (ending === undefined) return;
+    for (const record of ending.records) this.#log.append(record);
+    await this.#save({}, ending.error);
+    throw new DoNotRetry(ending.error);
   }
 
   /** Names the failure that ends the run, if the tracker needs that to refuse a retry. That would run failed parts again. */

@@ -1,6 +1,6 @@
 import type { RetryPolicy__Output } from '../../../shared/grpc/generated/lts/v1/RetryPolicy.js';
 import { type RetryLaw, retryLawOf } from '../../../shared/job/ends/retry-delay.js';
-import { message, milliseconds, refuse, whole } from '../../../shared/job/field-checks.js';
+import { flag, message, milliseconds, refuse, whole } from '../../../shared/job/field-checks.js';
 import { retryPolicyCheck } from '../../../shared/job/job-fields.js';
 import type { StepOptions } from './types.js';
 
@@ -11,6 +11,7 @@ export interface StepPolicy {
   /** 0 means none. */
   timeoutMs?: number;
   signal?: AbortSignal;
+  undoes?: boolean;
 }
 
 const optionsCheck = message({
@@ -19,6 +20,7 @@ const optionsCheck = message({
   execution_timeout: milliseconds,
   retries: whole(0, 1_000, ''),
   delay: milliseconds,
+  undoes: flag,
   signal: (value, field) => (value instanceof AbortSignal ? value : refuse(field, value, 'give an AbortSignal')),
 });
 
@@ -31,6 +33,7 @@ export function stepPolicyOf(options: unknown, field: string): StepPolicy {
     execution_timeout: timeout,
     delay,
     signal,
+    undoes,
   } = given;
   return {
     ...(retries !== undefined && { retries }),
@@ -38,5 +41,6 @@ export function stepPolicyOf(options: unknown, field: string): StepPolicy {
     ...(policy && { law: retryLawOf({ delay: Number(delay ?? 0), ...(policy as Partial<RetryPolicy__Output>) }) }),
     ...(timeout !== undefined && { timeoutMs: Number(timeout) }),
     ...(signal && { signal }),
+    ...(undoes !== undefined && { undoes }),
   };
 }

@@ -38,6 +38,8 @@ export interface StepSettings {
 
 /** Options of a step. */
 export interface StepOptions extends StepSettings {
+  /** Whether the step takes back earlier work, as a refund does. Once it has run, code that goes on without it fails the run. */
+  undoes?: boolean | undefined;
   /** Gives the step up: after the abort no try begins, and its promise stays unsettled. A running try completes. */
   signal?: AbortSignal | undefined;
 }

@@ -36,12 +36,12 @@ export class Batches {
     [this.#owner, this.#calls, this.#parts] = [owner, calls, parts];
   }
 
-  run(name: string, parts: GivenParts, options?: BatchOptions): Promise<EndedParts> {
+  run(name: string, parts: GivenParts, options?: BatchOptions, unread = this.#parts.unread): Promise<EndedParts> {
     const ended: Promise<EndedParts> = this.give(name, parts, options)
       .then(async (invalid) => {
         const result = await this.wait(name);
         if (invalid) throw invalid;
-        return result;
+        return unread.watch(name, result);
       })
       .finally(() => this.open.delete(ended));
     this.open.add(ended);

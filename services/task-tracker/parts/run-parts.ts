@@ -23,6 +23,7 @@ import type { PartWindow } from './part-window.js';
 import type { PartsOwner } from './parts-owner.js';
 import { sendAll } from './send-all.js';
 import type { Part } from './send-parts.js';
+import { UnreadFailures } from './unread-failures.js';
 import { Batches } from './batches.js';
 import { numberForm } from '../../../shared/workflow/part-id.js';
 
@@ -64,6 +65,8 @@ export interface WaitHooks {
  * one: a later attempt of the same run adds them all again, and only those run that have not run before.
  */
 export class RunParts {
+  /** The failures that the runner must read before it returns or sleeps. A durable run keeps its own in its journal. */
+  readonly unread = new UnreadFailures();
   readonly #owner: PartsOwner;
   readonly #calls: OwnerCalls;
   readonly #encoder: PartEncoder;

@@ -14,7 +14,7 @@ import { ownRunners, type Perform, type RunnerTable } from './runner-table.js';
 import type { Run } from './run.js';
 import { returnedAfterAbort, settleReturned, settleThrown } from './settle.js';
 import { endAttemptSpan, startAttemptSpan } from './attempt-span.js';
-import { Postpone } from './outcome.js';
+import { DoNotRetry, Postpone } from './outcome.js';
 
 export interface RunJobDeps {
   runners: RunnerTable;
@@ -144,10 +144,18 @@ function onValue(run: Run, value: unknown, deps: RunJobDeps): void {
 function onReturned(run: Run, value: unknown, deps: RunJobDeps): void {
   const rest = run.parts?.finish(value);
   if (rest !== undefined) return void endAfterParts(run, value, rest, deps);
-  settleReturned(run, value);
+  settleUnlessUnread(run, value);
   if (run.sawAbort && run.outcome === 'ATTEMPT_OUTCOME_INTERRUPTED' && !(value instanceof Error))
     new JobContext(run, deps).log.warn(`the runner ${returnedAfterAbort}`);
   report(run, deps);
+}
+
+/** Unread failures also fail a run that sleeps, because its next attempt may skip their batch. */
+function settleUnlessUnread(run: Run, value: unknown): void {
+  const unread = run.parts?.unread.error;
+  settleReturned(run, value);
+  if (unread !== undefined && (run.outcome === 'ATTEMPT_OUTCOME_SUCCESS' || run.outcome === 'ATTEMPT_OUTCOME_SLEEPS'))
+    settleThrown(run, new DoNotRetry(unread));
 }
 
 /** Ends a run whose runner has returned `value` before its parts have ended. */
@@ -159,7 +167,7 @@ async function endAfterParts(run: Run, value: unknown, rest: Promise<unknown>, d
   if (waited.status === 'fulfilled') return onReturned(run, waited.value, deps);
   const isGivenUp = run.aborted === 'shutdown' || run.aborted === 'lost';
   if (!isGivenUp || !run.parts?.areStored || saved.status === 'rejected') return onThrown(run, waited.reason, deps);
-  settleReturned(run, value);
+  settleUnlessUnread(run, value);
   keepEnding(run);
   report(run, deps);
 }

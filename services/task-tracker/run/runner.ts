@@ -93,10 +93,10 @@ export interface PartResult {
   truncated: boolean;
 }
 
-/** The parts of a batch or the shards of a run, after all of them have ended. */
+/** The ended parts of a batch, or shards of a run. Failed ones fail the run, unless its code reads one of these members. */
 export interface EndedParts {
   /** Number of parts that did not succeed. */
-  failed: number;
+  readonly failed: number;
   /** Yields the result of each part, in the order of adding. */
   results: () => AsyncIterable<PartResult>;
 }
@@ -163,8 +163,8 @@ export interface RunnerContext {
   readonly shard: Shard;
   /**
    * Runs parts, such as those of `type.part`, and waits for them without a slot. Reports every part that was ever given
-   * under this `name`, also by earlier attempts. A part whose name has succeeded does not run again. Failed parts do not
-   * fail the run: check `failed`. Not available in a shard, in a part without `as_job`, or with `thread: true`.
+   * under this `name`, also by earlier attempts. A part whose name has succeeded does not run again. Failed parts
+   * fail the run, unless the code reads `failed` or `results`. Not available in a shard, in a part without `as_job`, or with `thread: true`.
    */
   readonly runParts: (
     name: string,
@@ -215,8 +215,8 @@ export interface RunnerWithOptions {
   /** Hook that runs before the first shard of a job starts. It runs again only if no shard exists yet. */
   before?: Runner;
   /**
-   * Hook that runs after the last shard of a job has ended. Its return value or error is the result of the job, even if
-   * shards have failed.
+   * Hook that runs after the last shard of a job has ended. Its return value or error is the result of the job. Failed
+   * shards fail the job, unless the hook reads `failed` or `results`.
    */
   after?: (context: RunnerContext, shards: EndedParts) => unknown;
   /** Chooses the workers for the shards of a job with the allocation CUSTOM. */

@@ -41,6 +41,8 @@ export async function runShards(context: ShardedContext, job: Job__Output, steps
   const prepared = prepares ? await steps.before?.(context) : undefined;
   const ending = endingOf(await completed(prepared));
   if (ending !== undefined) return ending;
+  // No later attempt calls `before`, so its unread failures count now.
+  if (parts.unread.error !== undefined) return Outcome.failed(parts.unread.error);
   if (steps.before && runId && takesOver && stored.length === 0) await takeOverPrepared(context, runId);
   // Shards of an earlier attempt stay as they are, even if there are other workers now.
   const known = needsWorkers ? stored : [];
@@ -67,7 +69,7 @@ export async function runShards(context: ShardedContext, job: Job__Output, steps
     return parts.wait(hooks, steps.after !== undefined);
   };
   if (steps.after !== undefined && shards.length > 0)
-    return steps.after(context, await waitForAfter(context, job, names, wait));
+    return steps.after(context, parts.unread.watch('', await waitForAfter(context, job, names, wait)));
   await wait();
   return resultOf(context, shards, hooks);
 }

@@ -26,8 +26,8 @@ export interface ResumedJournal {
   /** The records that the attempt appends first. */
   changes: JournalRecord[];
   /**
-   * The steps of earlier attempts that may be compensations: those after the failure of a step, or all after an error
-   * outside of steps, whose place is not stored. The code must reach them before it begins anything new.
+   * The steps that the code must reach before it begins anything new: those with `undoes`, in a retry also those after
+   * the failure of a step, and all after an error outside of steps, whose place is not stored.
    */
   required: Set<string>;
 }
@@ -52,14 +52,14 @@ export function resumeJournal(
     ({ name, error, until }) => error && until === undefined && !kept.has(name),
   );
   const requiresAll = attempt.retryTimes > 0 || !(isOwn || hasFailedAtStep);
-  const handlers = new Set(entries.map((each) => (!isOwn || stateOfEntry(each) === 'FAILED') && each.followedBy));
+  const handlers = new Set(isOwn ? [] : entries.map(({ followedBy }) => followedBy));
   const done = entries.filter(
     (each) => each.signals === undefined && stateOfEntry(each) === 'SUCCEEDED' && !each.isOptional,
   );
   return {
     fields: { key: stored.key, run },
     changes,
-    required: new Set(done.flatMap(({ name }) => (requiresAll || handlers.has(name) ? name : []))),
+    required: new Set(done.flatMap(({ name, undoes }) => (requiresAll || undoes || handlers.has(name) ? name : []))),
   };
 }
 

@@ -59,12 +59,13 @@ it('a refund is completed although another branch has thrown', async () => {
 
 it.each(['a bug', 'a step'])('no order ships after its refund when a deployment removes %s', async (cause) => {
   let isDeployed = false;
-  const { effects, after, retry } = await saga(async ({ sleep }, call) => {
+  const { effects, after, retry } = await saga(async ({ sleep, step }, call, done) => {
     try {
       if (!isDeployed) await (cause === 'a bug' ? JSON.parse('') : call('check'));
       await call('ship');
     } catch (error) {
-      await call('refund');
+      // A run that has failed needs no mark.
+      await step('refund', () => done.push('refund'), { undoes: cause === 'a step' });
       if (cause === 'a step') await sleep('cool down', '1d');
       throw error;
     }
@@ -102,11 +103,11 @@ describe('a wait for parts', () => {
       const first = await runParts('price', part('price', 'echo'));
       const names: string[] = [];
       for await (const { result } of first.results()) names.push(result);
-      await runParts('newsletter', part('newsletter'));
+      const { failed } = await runParts('newsletter', part('newsletter'));
       await sleep('delivery', '7d');
-      await call(`${first.failed} ${names.join()}`);
+      await call(`${first.failed} ${names.join()} ${failed}`);
     }, 'newsletter');
-    expect([await after('30d'), effects]).toEqual(['SUCCEEDED', ['0 price']]);
+    expect([await after('30d'), effects]).toEqual(['SUCCEEDED', ['0 price 1']]);
   });
 
   it('wins against a later deadline', async () => {

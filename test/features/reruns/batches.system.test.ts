@@ -219,7 +219,7 @@ it('reading a truncated result fails the run, unlike reading a truncated error',
 it('the hooks of shards have batches of their own', async () => {
   const [bank, id] = await failedRun({ type: 'main', sharding: { count: 2 } }, ['y', 'z'], {
     main: {
-      before: ({ runParts }) => runParts('prepare', pays('a', 'y')),
+      before: async ({ runParts }) => (await runParts('prepare', pays('a', 'y'))).failed,
       run: () => 1,
       after: async ({ runParts }, shards) =>
         `${await namesOf(shards)} ${await namesOf(runParts('close', pays('b', 'z')))}`,

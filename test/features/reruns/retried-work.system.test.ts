@@ -58,7 +58,7 @@ const runners: RunnersOf = (pay) => ({
   }),
   tolerant: durable(async ({ runParts, step }) => {
     await step('fund', () => pay('fund'));
-    await runParts('pay', parts);
+    return (await runParts('pay', parts)).failed;
   }),
   wire: durable(({ step, job }) => {
     const work = (): Promise<void> => pay('wire').then(() => Promise.reject(new Error('no reply')));

@@ -75,9 +75,10 @@ export const runners: Runners = {
     run: (context) => work(context),
     after: (context) => work(context, 'after'),
   },
-  /** Adds a second part after the end of the first, and returns without waiting for it. */
+  /** Adds a second part after the end of the first, and returns without waiting for it. It accepts a failure of the first. */
   'map-twice': async (context) => {
-    await context.runParts('first', partsOf(context, ['first']));
+    const { failed } = await context.runParts('first', partsOf(context, ['first']));
+    if (failed > 0) context.log.info('the first part has failed');
     await context.addParts(partsOf(context, ['second']));
   },
   /** Finds nothing left to add in a later attempt. */

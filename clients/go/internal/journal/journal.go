@@ -51,7 +51,8 @@ type Calls interface {
 
 // Journal is safe for concurrent use.
 type Journal struct {
-	calls Calls
+	calls    Calls
+	failures *Failures
 	// stop is the context of the handler.
 	stop context.Context
 	key  string
@@ -76,9 +77,9 @@ type Journal struct {
 }
 
 // New returns the journal of an attempt. The end of the context halts it.
-func New(stop context.Context, calls Calls) *Journal {
+func New(stop context.Context, calls Calls, failures *Failures) *Journal {
 	return &Journal{
-		calls: calls, stop: stop, changed: make(chan struct{}), stored: map[string]*ltspb.DurableStep{},
+		calls: calls, failures: failures, stop: stop, changed: make(chan struct{}), stored: map[string]*ltspb.DurableStep{},
 		unreached: map[string]bool{}, usedNames: map[string]bool{}, running: map[string]bool{}, cancelled: map[string]bool{},
 	}
 }
@@ -210,6 +211,7 @@ func (j *Journal) send(item *ltspb.StepItem) (answer *ltspb.DurableStep, err err
 			return nil, err
 		}
 	}
+	item.ReadBatches = j.failures.takeRead()
 	reply, err := j.calls.Record(item)
 	if steps := reply.GetSteps(); len(steps) > 0 {
 		answer = steps[0]
@@ -298,7 +300,7 @@ func (j *Journal) Close() (unfinished string) {
 	return unfinished
 }
 
-// ReportEnd tells the JobTracker of a handler that has failed, or that has left out a required step.
+// ReportEnd tells the JobTracker of a handler that has failed, has left out a required step, or has got failed parts.
 func (j *Journal) ReportEnd(hasFailed bool, failedStep string) {
 	item := &ltspb.StepItem{Kind: &ltspb.StepItem_End{End: &ltspb.StepsEnd{Failed: hasFailed}}}
 	if IsValidName(failedStep) {
@@ -307,9 +309,10 @@ func (j *Journal) ReportEnd(hasFailed bool, failedStep string) {
 	if !hasFailed {
 		item.Unreached = j.anyUnreached()
 	}
-	if j.Halt() == nil && (hasFailed || item.Unreached != "") {
+	if j.Halt() == nil && (hasFailed || item.Unreached != "" || !j.failures.isEmpty()) {
 		j.callMutex.Lock()
 		defer j.callMutex.Unlock()
+		item.ReadBatches = j.failures.takeRead()
 		reply, err := j.calls.Record(item)
 		_ = j.obey(reply.GetEnding(), false, err)
 	}

@@ -16,7 +16,7 @@ from .._durable.batches import run_durable_batch
 from .._durable.items import Received, StepOptions
 from .._durable.steps import Steps
 from .._durations import Duration
-from .._parts import EndedParts
+from .._ended_parts import EndedParts
 from .._task import Task
 from .._threads import off_loop
 from .._values import Json
@@ -65,8 +65,8 @@ class JobContext:
             if steps := self._task._steps:
                 await opened.enter_async_context(suspending_last(steps))
             ended = await off_loop(lambda: self.run_parts(name, parts, max_parallel=max_parallel))
-        results = await off_loop(lambda: ended.results(allow_truncated=True))
-        return EndedParts(ended.failed, functools.partial(whole_results, results))
+        results = await off_loop(lambda: ended._results(True))
+        return EndedParts(ended._failed, functools.partial(whole_results, results), ended._on_read)
 
     def check_stop(self) -> None:
         """Raises Stopped after a cancel, the time limit, a lost lease or the grace time of a shutdown."""

@@ -11,7 +11,7 @@ from .._durable.steps import Steps
 from .._errors import DoNotRetry, Sleep, UnreadablePayload
 from .._jobs import is_schedule
 from .._own_tasks import package_of
-from .._parts import PartResult
+from .._ended_parts import PartResult
 from .._task import Task
 from .._threads import off_loop
 from .._values import Json, truncated_kind

@@ -114,7 +114,7 @@ async def _try(
         return error_report(error, policy)
     except BaseException as error:
         return error
-    return steps.result_report(name, value, returns)
+    return steps.result_report(name, value, returns, policy)
 
 
 def _end_of(trying: asyncio.Future[Json | BaseException]) -> Json | BaseException:

@@ -6,8 +6,9 @@ from collections.abc import Iterable, Mapping
 from typing import Any, NoReturn
 
 from .._batches import run_batch
+from .._ended_parts import EndedParts, PartResult
 from .._errors import DoNotRetry, LtsError
-from .._parts import EndedParts, PartResult, Parts
+from .._parts import Parts
 from .._texts import name_refusal
 from .items import final_error_report, result_report
 from .journal import MAY_RUN
@@ -34,18 +35,25 @@ def run_durable_batch(
             _run(steps, parts, name, (), 0)
             _fail_step(steps, step, invalid.message, began_at)
         if is_new:
-            succeeded(step, steps.record(step, result_report({"failed": ended.failed}), began_at))
+            _record_wait(steps, step, name, ended, began_at)
     # A replay may have given further parts.
-    if ended.failed and not is_new and not json.loads(answer["result"])["failed"]:
-        steps.step(f"{step} (later)", lambda key: {"failed": ended.failed}, Any, {"timeout": "0s"})
+    if ended._failed and not is_new and not json.loads(answer["result"])["failed"]:
+        later = f"{step} (later)"
+        if succeeded(later, steps.begin(later))["state"] == MAY_RUN:
+            _record_wait(steps, later, name, ended, began_at)
 
-    def results(*args: bool, **options: bool) -> list[PartResult]:
+    def results(allow_truncated: bool) -> list[PartResult]:
         try:
-            return ended.results(*args, **options)
+            return ended._results(allow_truncated)
         except LtsError as error:
             steps.journal.fail(error)
 
-    return EndedParts(ended.failed, results)
+    return EndedParts(ended._failed, results, ended._on_read)
+
+
+def _record_wait(steps: Steps, step: str, batch: str, ended: EndedParts, began_at: float) -> None:
+    unread = {"unread_batch": batch} if steps.journal.failures.is_unread(batch) else {}
+    succeeded(step, steps.record(step, {**result_report({"failed": ended._failed}), **unread}, began_at))
 
 
 def _step_name(batch: str, count: int) -> str:
@@ -57,7 +65,7 @@ def _step_name(batch: str, count: int) -> str:
 def _run(steps: Steps, parts: Parts, name: str, given: Iterable[Mapping[str, Any]], max_parallel: int) -> EndedParts:
     """Raises LtsError for an invalid part. Other refusals halt the attempt, since they are no failure of the parts."""
     try:
-        return run_batch(parts, name, given, max_parallel)
+        return run_batch(parts, name, given, max_parallel, steps.journal.failures)
     except (LtsError, DoNotRetry) as error:
         if isinstance(error, LtsError) and error.reason == "INVALID_ARGUMENT":
             raise

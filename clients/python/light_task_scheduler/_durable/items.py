@@ -11,7 +11,7 @@ from .._app.codec import read_typed, write_typed
 from .._app.options import fields_of
 from .._durations import Duration, seconds_of
 from .._errors import DoNotRetry, RetryLater, Sleep, deciding_error
-from .._jobs import written_job
+from .._jobs import milliseconds_at
 from .._values import Json, UnfinishedWork, encode, sendable
 
 _MAX_RESULT_BYTES = 1024 * 1024
@@ -31,6 +31,8 @@ class StepOptions(TypedDict, total=False):
     jitter: float
     #: Only `astep` can have a timeout, because a plain function cannot be cancelled.
     timeout: str | timedelta
+    #: The step takes back earlier work, as a refund does. Once it has run, code that goes on without it fails the run.
+    undoes: bool
 
 
 class Received(NamedTuple):
@@ -46,6 +48,7 @@ class StepPolicy(NamedTuple):
     retry_fields: Json
     #: In seconds. None means no limit.
     timeout: float | None
+    undoes: bool
 
 
 def policy_of(options: Mapping[str, Any]) -> StepPolicy:
@@ -53,12 +56,15 @@ def policy_of(options: Mapping[str, Any]) -> StepPolicy:
     for name in options:
         if name not in StepOptions.__annotations__:
             raise TypeError(f"{name} is no option of a step; use one of {', '.join(StepOptions.__annotations__)}")
-    fields = fields_of(options)
+    undoes = options.get("undoes", False)
+    if not isinstance(undoes, bool):
+        raise TypeError(f"undoes is {undoes!r}; give True or False")
+    fields = fields_of({name: value for name, value in options.items() if name != "undoes"})
     timeout = seconds_of(fields.pop("execution_timeout", 0))
     retry_policy = fields.get("retry_policy", {})
     for name in retry_policy.keys() & {"delay", "max_delay"}:
         retry_policy[name] = _milliseconds(retry_policy[name])
-    return StepPolicy(fields, timeout or None)
+    return StepPolicy(fields, timeout or None, undoes)
 
 
 def result_report(value: object, warn: Callable[[str], None] | None = None) -> Json:
@@ -109,7 +115,8 @@ def wait_report(kind: str, names: str | Sequence[str], until: Duration | datetim
     if isinstance(until, str):
         until = _time_or_seconds(until)
     if isinstance(until, datetime):
-        wait.update(written_job({"until": until}) if until.year >= _FIRST_SENT_YEAR else {"duration": 0})
+        is_sent = until.year >= _FIRST_SENT_YEAR
+        wait.update({"until": milliseconds_at(until, "the time")} if is_sent else {"duration": 0})
     elif until is not None or not wait[kind]:
         wait["duration"] = max(_milliseconds(until), 0)
     return {"wait": wait}

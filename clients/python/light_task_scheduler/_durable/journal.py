@@ -12,6 +12,7 @@ from typing import NoReturn
 
 from .._client import Client
 from .._connections import django_connections
+from .._ended_parts import Failures
 from .._errors import DoNotRetry, LtsError, Sleep, StepFailed, Stopped, Suspended, deciding_error, members_of
 from .._http import CALL_TIMEOUT
 from .._link import Link
@@ -49,6 +50,9 @@ class Journal:
         self._open_calls = 0
         self._running: set[str] = set()
         self._batch_calls: dict[str, int] = {}
+        self.failures = Failures()
+        #: Names of the steps and waits that an earlier attempt has begun and not ended.
+        self.pending: set[str] = set()
         # The fields of EndTask, or the exception that ends the attempt.
         self._halt: Json | BaseException | None = None
         self._has_code_ended = False
@@ -71,6 +75,7 @@ class Journal:
             self._key = page["journal_key"]
             self._stored.update((step["name"], step) for step in page.get("steps", ()))
         self._unreached = {name: None for name, step in self._stored.items() if step.get("required")}
+        self.pending = {name for name, step in self._stored.items() if step["state"] == _PENDING}
         # The first attempt of a retry has a log of its own.
         self._link.is_replaying = bool(self._stored) and self._attempt["attempt"] > 1
 
@@ -212,15 +217,15 @@ class Journal:
             raise error
 
     def _report_end(self, raised: BaseException | None) -> None:
-        if raised is None and self._unreached:
-            item: Json = {"end": {}, "unreached": next(iter(self._unreached))}
+        if raised is None and (self._unreached or self.failures):
+            item: Json = {"end": {}, "unreached": next(iter(self._unreached), "")}
         elif raised is None or self._link.saw_stop or isinstance(deciding_error(raised), Sleep):
             return
         else:
             step = _failed_step_in(raised)
             item = {"end": {"failed": True}, "name": "" if name_refusal("", step) else step}
         with contextlib.suppress(Suspended, Stopped):
-            self._call("RecordSteps", {"items": [item]})
+            self._call("RecordSteps", self._request_of(item))
 
     def _record_cancelled_before(self, name: str) -> None:
         with self._changed:
@@ -238,8 +243,12 @@ class Journal:
         with self._call_lock:
             if not has_run(item):
                 self._raise_if_cut_off()
-            steps: list[Json] = self._call("RecordSteps", {"items": [item]}).get("steps") or [{}]
+            steps: list[Json] = self._call("RecordSteps", self._request_of(item)).get("steps") or [{}]
         return steps[0]
+
+    def _request_of(self, item: Json) -> Json:
+        batches = self.failures.take_read()
+        return {"items": [{**item, "read_batches": batches} if batches else item]}
 
     @property
     def _is_over(self) -> bool:

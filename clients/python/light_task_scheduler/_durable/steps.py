@@ -54,13 +54,18 @@ class Steps:
         try:
             return wait_report(kind, names, until)
         except (TypeError, ValueError) as error:
+            # A wait that has begun keeps its stored time.
+            if name in self.journal.pending and isinstance(until, datetime):
+                return wait_report(kind, names, 0)
             self.link.log(f"step {name}: {error}", "WARN")
             return final_error_report(str(error), "INVALID_ARGUMENT")
 
-    def result_report(self, name: str, value: object, returns: Any) -> Json:
-        if returns is not Any:
-            return result_report(value)
-        return result_report(value, lambda text: self.link.log(f"step {name}: {text}", "WARN"))
+    def result_report(self, name: str, value: object, returns: Any, policy: StepPolicy) -> Json:
+        def warn(text: str) -> None:
+            self.link.log(f"step {name}: {text}", "WARN")
+
+        report = result_report(value, warn if returns is Any else None)
+        return {**report, "undoes": True} if policy.undoes else report
 
     def record(self, name: str, report: Json, began_at: float) -> Json:
         """Returns the answer to the end of a try, with its result."""
@@ -104,7 +109,7 @@ class Steps:
         if inspect.iscoroutine(value):
             value.close()
             self.journal.refuse(f"step {name} has returned a coroutine; in an async job, await astep")
-        return self.result_report(name, value, returns)
+        return self.result_report(name, value, returns, policy)
 
 
 def succeeded(name: str, answer: Json) -> Json:

@@ -16,6 +16,7 @@ import { maxSteps, type Quota, resultBytes, RunLimits } from '../../../../shared
 import { SignalTakers } from '../../../../shared/workflow/durable/step-ends.js';
 import { isInBackoff, type Journal, type JournalEntry, readJournal } from '../../../../shared/workflow/journal.js';
 import { type JournalChunk, type JournalRecord, recordsOf } from '../../../../shared/workflow/journal-chunks.js';
+import { recordsOfRead, unreadEnding } from '../../../../shared/workflow/unread-parts.js';
 import type { Execution } from '../../queue/owned-groups.js';
 import { chunkBytesOf, journalOf } from '../../queue/stored-journal.js';
 import { withRepeated } from '../../store/find-runs.js';
@@ -160,6 +161,18 @@ export class KeptJournal {
         this.#append({ name: failed, change: { followedBy: name } });
         this.#unfollowed.delete(failed);
       }
+  }
+
+  /** Notes that the code has read the failed parts of these batches. */
+  read(batches: readonly string[]): void {
+    if (batches.length > 0) for (const record of recordsOfRead(this.entries, batches)) this.#append(record);
+  }
+
+  /** Returns the error of a run that returns with unread failed parts, and prepares its retry. */
+  endWithUnread(): string | undefined {
+    const ending = unreadEnding(this.entries);
+    for (const record of ending?.records ?? []) this.#append(record);
+    return ending?.error;
   }
 
   failAt(name: string): void {

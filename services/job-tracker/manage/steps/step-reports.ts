@@ -46,6 +46,7 @@ export class StepReports {
 
   async apply(item: CheckedItem): Promise<DurableStep> {
     const { name, result } = item;
+    this.#journal.read(item.read_batches);
     if (item.end) return this.#end(item);
     if (this.#execution.cancelling)
       this.#endWith({ outcome: 'ATTEMPT_OUTCOME_CANCELLED', message: 'cancelled between two steps' });
@@ -76,7 +77,7 @@ export class StepReports {
       return this.#record(item, { name, error: { code: 'INVALID_ARGUMENT', message: invalid } });
     if (quota === 'beyond')
       return this.#record(item, { name, error: tooManySteps, ...(result && { isUnsaved: true }) });
-    if (result) return this.#record(item, this.#entryOfResult(name, result, pending, quota));
+    if (result) return this.#record(item, this.#entryOfResult(item, result, pending, quota));
     if (wait) return this.#wait(item, wait, pending, quota);
     // The try of this attempt has failed already, so this report is a repetition.
     if (pending?.failedIn === this.#execution.attempt) return pending;
@@ -89,7 +90,7 @@ export class StepReports {
   }
 
   #entryOfResult(
-    name: string,
+    { name, undoes, unread_batch: unreadBatch }: CheckedItem,
     result: StepResult__Output,
     pending: JournalEntry | undefined,
     quota: Quota,
@@ -97,7 +98,13 @@ export class StepReports {
     const tries = pending?.tries ?? 0;
     const overLimit = this.#journal.limits.book(result.oversized_bytes || Buffer.byteLength(result.json), quota);
     if (overLimit) return { name, error: overLimit, tries: tries + 1, isUnsaved: true };
-    return { name, ...storedResult(result.json), ...(tries > 0 && { tries }) };
+    return {
+      name,
+      ...storedResult(result.json),
+      ...(tries > 0 && { tries }),
+      ...(undoes && { undoes }),
+      ...(unreadBatch && { unreadBatch }),
+    };
   }
 
   #entryOfFailure(name: string, failure: StepFailure__Output, pending: JournalEntry | undefined): JournalEntry {
@@ -158,7 +165,9 @@ export class StepReports {
   #end({ name, end, unreached }: CheckedItem): DurableStep {
     const failedAt = end?.failed ? failedAtOf(this.#journal.entries, name || undefined) : undefined;
     if (failedAt !== undefined) this.#journal.failAt(failedAt);
-    if (!end?.failed && unreached !== '') this.#fail(skippedStepText(unreached));
+    if (end?.failed) return {};
+    const error = unreached === '' ? this.#journal.endWithUnread() : skippedStepText(unreached);
+    if (error !== undefined) this.#fail(error);
     return {};
   }
 

@@ -263,7 +263,7 @@ func TestDurableParts(t *testing.T) {
 	Order.HandleDurable(s.worker, func(ctx context.Context, job *lts.Job[string]) error {
 		check(s.effectStep(ctx, "list"))
 		parts := []lts.Part{mail.Part("ada", "ada"), mail.Part("bob", "bob")}
-		if must(job.RunParts(ctx, "mails", parts, lts.PartsOptions{})).Failed > 0 {
+		if must(job.RunParts(ctx, "mails", parts, lts.PartsOptions{})).Failed() > 0 {
 			return errors.New("a mail has failed")
 		}
 		return s.effectStep(ctx, "report")

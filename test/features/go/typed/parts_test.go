@@ -71,7 +71,7 @@ func fanOut(s *shop, name string, maxParallel int, parts ...lts.Part) lts.JobTyp
 			return err
 		}
 		results, err := ended.Results(ctx)
-		texts := list(fmt.Sprint(ended.Failed, " failed"))
+		texts := list(fmt.Sprint(ended.Failed(), " failed"))
 		for _, part := range results {
 			texts = append(texts, part.Message)
 		}
@@ -79,6 +79,25 @@ func fanOut(s *shop, name string, maxParallel int, parts ...lts.Part) lts.JobTyp
 		return err
 	})
 	return fan
+}
+
+func TestUnreadFailedParts(t *testing.T) {
+	t.Parallel()
+	s, ctx := newShop(t, 8), t.Context()
+	charge, bill := lts.Define[string]("shop", "charge"), lts.Define[bool]("shop", "bill")
+	charge.Handle(s.worker, func(context.Context, *lts.Job[string]) error { return errors.New("declined") })
+	bill.Handle(s.worker, func(ctx context.Context, job *lts.Job[bool]) error {
+		ended, err := job.RunParts(ctx, "charges", []lts.Part{charge.Part("bob", "bob")}, lts.PartsOptions{})
+		if job.Payload {
+			job.SetResult(ended.Failed())
+		}
+		return err
+	})
+	s.StartWorker(s.worker)
+	unread, read := must(bill.Submit(ctx, s.client, false)), must(bill.Submit(ctx, s.client, true))
+	s.Advance(time.Minute)
+	equal(t, must(s.client.Status(ctx, unread)).State, lts.Failed)
+	equal(t, must(s.client.Status(ctx, read)).State, lts.Succeeded)
 }
 
 func TestMaxParallelAcrossADeployment(t *testing.T) {

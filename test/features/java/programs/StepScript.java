@@ -8,7 +8,7 @@ import java.util.stream.Collectors;
 import lts.*;
 
 /** TestProgram with the job type `steps`, which conformance/step-script.ts specifies. */
-public record StepScript(JobContext job) {
+public record StepScript(JobContext job, List<EndedParts> kept) {
   record Script(List<Operation> script) {}
 
   static class Operation {
@@ -24,6 +24,7 @@ public record StepScript(JobContext job) {
     boolean refuses;
     boolean holds;
     boolean rethrows;
+    boolean undoes;
     String[] names;
     List<Operation> ops = List.of();
     List<Operation> handler;
@@ -40,7 +41,7 @@ public record StepScript(JobContext job) {
     var deployed = file(job.taskId() + ".script");
     var script = Files.exists(deployed) ? new Gson().fromJson(Files.readString(deployed), Script.class) : payload;
     job.stepDefaults(new StepOptions().retries(7).retryDelay(Duration.ofMillis(1)));
-    var outputs = new StepScript(job).performAll(script.script);
+    var outputs = new StepScript(job, new ArrayList<>()).performAll(script.script);
     return TestProgram.done(job, outputs.stream().filter(output -> !output.isEmpty()).collect(Collectors.joining(",")));
   }
 
@@ -58,6 +59,7 @@ public record StepScript(JobContext job) {
     var length = Duration.ofMillis(operation.ms);
     switch (operation.op) {
       case "sleep" -> job.sleep(operation.name, length);
+      case "unread" -> kept.add(runBatch(operation));
       case "log" -> job.log(operation.text);
       default -> {
         return switch (operation.op) {
@@ -65,6 +67,7 @@ public record StepScript(JobContext job) {
           case "signal" -> outputOf(job.waitFor(operation.name, length, operation.names));
           case "message" -> outputOf(job.receive(operation.name, length, operation.names));
           case "parts" -> List.of(runParts(operation));
+          case "failed" -> List.of(kept.getLast().failed() + " failed");
           case "try" -> attempt(operation);
           case "parallel" -> inParallel(operation.ops);
           default -> throw new IllegalStateException("outside");
@@ -94,14 +97,19 @@ public record StepScript(JobContext job) {
     return branches.stream().flatMap(branch -> branch.join().stream()).toList();
   }
 
-  String runParts(Operation operation) {
+  EndedParts runBatch(Operation operation) {
     var type = JobType.of("obey", Object.class);
-    var ended = job.runParts(operation.name, operation.parts.entrySet().stream().map(part -> type.part(part.getKey(), part.getValue())));
+    return job.runParts(operation.name, operation.parts.entrySet().stream().map(part -> type.part(part.getKey(), part.getValue())));
+  }
+
+  String runParts(Operation operation) {
+    var ended = runBatch(operation);
     return ended.requireSuccess().results().map(part -> part.name() + "=" + part.message()).sorted().collect(Collectors.joining("+"));
   }
 
   String step(Operation operation) {
     var options = new StepOptions().retries(operation.retries);
+    if (operation.undoes) options = options.undoes();
     if (operation.timeout != null) options = options.executionTimeout(Duration.ofMillis(operation.timeout));
     if (operation.number != null) return "" + job.step(operation.name, Long.class, options, key -> Long.valueOf(work(operation, key)));
     var text = job.step(operation.name, String.class, options, key -> work(operation, key));

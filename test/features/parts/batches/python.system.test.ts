@@ -14,7 +14,7 @@ it.each(faults.filter((fault) => fault !== 'none'))('the styles of run_parts in 
   expectColumn(fault, { rows, start, needsForce }),
 );
 
-it('in Python, a truncated result fails its reader, and a failed part of a batch does not fail the run', async () => {
+it('in Python, a truncated result fails its reader, and a failed part that is read does not fail the run', async () => {
   const site = new Site(packageRoot);
   await site.start();
   onTestFinished(() => site.close());

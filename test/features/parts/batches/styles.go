@@ -62,7 +62,7 @@ func (b *billing) batch(name string, kind lts.JobType[string], items []string) (
 		return nil
 	}
 	var ended lts.EndedParts
-	if ended, b.err = b.RunParts(b.ctx, name, parts, lts.PartsOptions{}); ended.Failed > 0 {
+	if ended, b.err = b.RunParts(b.ctx, name, parts, lts.PartsOptions{}); ended.Failed() > 0 {
 		b.err = lts.DoNotRetry(errors.New("a part has failed"))
 	}
 	if b.err != nil {

@@ -185,3 +185,23 @@ def test_more_waiting_runs_than_slots_do_not_deadlock(lts, app, effects):
     with lts.worker(app, threads=1):
         assert tree.submit(20).result("200s") == 21
     assert len(effects) == 21
+
+
+@pytest.mark.parametrize("look, state", [
+    (repr, "FAILED"), (lambda ended: ended.failed, "SUCCEEDED"), (lambda ended: ended.results(), "SUCCEEDED"),
+])
+def test_failed_parts_fail_a_run_that_does_not_read_them(lts, app, effects, look, state):
+    @app.job("charge")
+    def charge(name: str) -> None:
+        effects.append(name)
+        if name == "bob":
+            raise DoNotRetry("declined")
+
+    @app.job("bill")
+    def bill() -> None:
+        look(current_job().run_parts("charges", (charge.part(name, name) for name in ("ann", "bob"))))
+
+    with lts.worker(app):
+        run = bill.submit()
+        lts.settle()
+    assert (run.status().state, sorted(effects)) == (state, ["ann", "bob"])

@@ -240,12 +240,56 @@ async function failWithoutCatch(stage: Stage): Promise<void> {
 
 async function deployWithoutRefund(stage: Stage): Promise<void> {
   const ship = step('ship', { fails: 1 });
-  const run = await Script.submit(stage, 'skipped', [refunding([ship], false), awaits('go'), step('mail')]);
+  const refunded: Operation = { op: 'try', ops: [ship], handler: [step('refund', { undoes: true })] };
+  const run = await Script.submit(stage, 'skipped', [refunded, awaits('go'), step('mail')]);
   await run.sleepsAt('go');
   run.deploy([{ op: 'try', ops: [ship], handler: [] }, step('mail')]);
   await run.job('signal', 'go');
   expect(await run.ended()).toMatch(/^FAILED: .*without step refund/s);
   expect(run.effects).toEqual(['ship', 'refund']);
+}
+
+async function deployAfterCaughtError(stage: Stage): Promise<void> {
+  const script: Operation[] = [
+    { op: 'try', ops: [step('tool', { fails: 1 })], handler: [] },
+    step('llm'),
+    awaits('go'),
+  ];
+  const run = await Script.submit(stage, 'agent', script);
+  await run.sleepsAt('go');
+  run.deploy([step('moderate'), ...script]);
+  await run.job('signal', 'go', '--value', 'yes');
+  expect(await run.ended()).toBe('SUCCEEDED: moderate,caught,llm,go=yes');
+  expect(run.effects).toEqual(['tool', 'llm', 'moderate']);
+}
+
+const charges = (task: string, bob: string): Operation => ({
+  op: 'unread',
+  name: 'charges',
+  parts: { [`${task}-ada`]: { do: 'return' }, [`${task}-bob`]: { do: bob, text: 'declined' } },
+});
+
+async function failForUnreadParts(stage: Stage): Promise<void> {
+  const rest = [step('mail'), nap('nap'), step('close')];
+  const run = await Script.submit(stage, 'unread', [step('list'), charges('unread', 'fail'), ...rest]);
+  expect(await run.ended()).toMatch(/^FAILED: 1 part of batch charges did not succeed/);
+  stage.restartsAttempts('unread-bob');
+  run.deploy([step('list'), charges('unread', 'return'), ...rest]);
+  await run.retry();
+  expect(await run.ended()).toBe('SUCCEEDED: list,mail,close');
+  expect(run.effects).toEqual(['list', 'mail', 'close']);
+  const starts = readFileSync(stage.effectsFile, 'utf8').match(/(?<=start unread-)\w+/g);
+  expect(starts?.toSorted()).toEqual(['ada', 'bob', 'bob']);
+}
+
+async function acceptFailedParts(stage: Stage): Promise<void> {
+  const read: Operation = { op: 'failed' };
+  const late = await Script.submit(stage, 'late', [charges('late', 'fail'), step('mail'), nap('nap'), read]);
+  // No replay runs this step again, so the journal must know of the read.
+  const inStep = [charges('in-step', 'fail'), step('report', { ops: [read] }), nap('nap')];
+  const reported = await Script.submit(stage, 'in-step', inStep);
+  expect([await late.ended(), await reported.ended()]).toEqual(['SUCCEEDED: mail,1 failed', 'SUCCEEDED: report']);
+  expect([late.effects, reported.effects]).toEqual([['mail'], ['report']]);
 }
 
 async function cancelInStep(stage: Stage): Promise<void> {
@@ -331,7 +375,10 @@ const cases: readonly Case[] = [
   { name: 'a batch of parts is a step, and a retry knows what has followed its failure', play: repairParts },
   { name: 'an invalid name, a huge result and a final error can be caught', play: catchMistakes },
   { name: 'a name used twice and a step inside a step fail the run, without a refund', play: failWithoutCatch },
-  { name: 'new code that skips a stored refund fails the run', play: deployWithoutRefund },
+  { name: 'new code that skips a stored step with undoes fails the run', play: deployWithoutRefund },
+  { name: 'new code may add a first step to a run that has caught an error', play: deployAfterCaughtError },
+  { name: 'unread failed parts fail the run, and its retry runs only those', play: failForUnreadParts },
+  { name: 'failed parts that are read after a sleep or inside a step do not fail the run', play: acceptFailedParts },
   { name: 'a cancel runs no error handling', setup: {}, play: cancelInStep },
   { name: 'a replay does not repeat the lines of the log', play: logOnce },
   {

@@ -1,6 +1,11 @@
 // The job type `steps` of the test program for Node.js. `step-script.ts` specifies it.
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
-import { DoNotRetry, type DurableContext, StepFailed } from '../../../../services/task-tracker/index.js';
+import {
+  DoNotRetry,
+  type DurableContext,
+  type EndedParts,
+  StepFailed,
+} from '../../../../services/task-tracker/index.js';
 import { systemClock } from '../../../../shared/time/clock.js';
 import type { Operation, StepOperation } from './step-script.js';
 
@@ -8,6 +13,7 @@ import type { Operation, StepOperation } from './step-script.js';
 export class ScriptRun {
   readonly #context: DurableContext;
   readonly #effects: string;
+  #kept: EndedParts | undefined;
 
   constructor(context: DurableContext, effects: string) {
     this.#context = context;
@@ -44,6 +50,11 @@ export class ScriptRun {
       }
       case 'parts':
         return [await this.#runParts(operation.name, operation.parts)];
+      case 'unread':
+        this.#kept = await this.#runBatch(operation.name, operation.parts);
+        return [];
+      case 'failed':
+        return [`${this.#kept?.failed} failed`];
       case 'try':
         return this.#try(operation);
       case 'parallel':
@@ -66,13 +77,17 @@ export class ScriptRun {
     }
   }
 
-  async #runParts(name: string, parts: Record<string, object>): Promise<string> {
+  #runBatch(name: string, parts: Record<string, object>): Promise<EndedParts> {
     const jobs = Object.entries(parts).map(([part, action]) => ({
       name: part,
       type: 'obey',
       payload: JSON.stringify(action),
     }));
-    const ended = await this.#context.runParts(name, jobs);
+    return this.#context.runParts(name, jobs);
+  }
+
+  async #runParts(name: string, parts: Record<string, object>): Promise<string> {
+    const ended = await this.#runBatch(name, parts);
     if (ended.failed > 0) throw new Error('a part has failed');
     const results: string[] = [];
     for await (const part of ended.results()) results.push(`${part.name}=${part.result}`);
@@ -80,8 +95,8 @@ export class ScriptRun {
   }
 
   async #step(operation: StepOperation): Promise<string> {
-    const { name, retries = 0, timeout, size } = operation;
-    const options = { retries, delay: 1, ...(timeout !== undefined && { execution_timeout: timeout }) };
+    const { name, retries = 0, timeout, size, undoes } = operation;
+    const options = { retries, undoes, delay: 1, ...(timeout !== undefined && { execution_timeout: timeout }) };
     const result = await this.#context.step(name, ({ key, signal }) => this.#work(operation, key, signal), options);
     return size === undefined ? result : String(result.length);
   }

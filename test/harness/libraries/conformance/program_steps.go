@@ -22,6 +22,7 @@ type operation struct {
 	Op, Name, Text, Number   string
 	Size, Fails, Retries     int
 	Refuses, Holds, Rethrows bool
+	Undoes                   bool
 	Ms, Timeout              time.Duration
 	Names                    []string
 	Parts                    map[string]action
@@ -29,7 +30,10 @@ type operation struct {
 }
 
 // scriptRun is one attempt of a script.
-type scriptRun struct{ *lts.Job[script] }
+type scriptRun struct {
+	*lts.Job[script]
+	kept *lts.EndedParts
+}
 
 func runScript(ctx context.Context, job *lts.Job[script]) error {
 	operations := job.Payload
@@ -37,7 +41,7 @@ func runScript(ctx context.Context, job *lts.Job[script]) error {
 		operations = script{}
 		check(json.Unmarshal(deployed, &operations))
 	}
-	outputs, err := scriptRun{job}.performAll(ctx, operations.Script)
+	outputs, err := scriptRun{job, &lts.EndedParts{}}.performAll(ctx, operations.Script)
 	job.SetResult(strings.Join(slices.DeleteFunc(outputs, func(output string) bool { return output == "" }), ","))
 	return err
 }
@@ -70,7 +74,9 @@ func (r scriptRun) perform(ctx context.Context, op operation) ([]string, error) 
 			return []string{"timeout"}, err
 		}
 		return []string{got.Name + "=" + got.Value}, err
-	case "parts":
+	case "failed":
+		return []string{fmt.Sprint(r.kept.Failed(), " failed")}, nil
+	case "parts", "unread":
 		return r.runParts(ctx, op)
 	case "try":
 		return r.try(ctx, op)
@@ -125,7 +131,11 @@ func (r scriptRun) runParts(ctx context.Context, op operation) ([]string, error)
 	if err != nil {
 		return nil, err
 	}
-	if ended.Failed > 0 {
+	if op.Op == "unread" {
+		*r.kept = ended
+		return nil, nil
+	}
+	if ended.Failed() > 0 {
 		return nil, errors.New("a part has failed")
 	}
 	results, err := ended.Results(ctx)
@@ -139,6 +149,9 @@ func (r scriptRun) runParts(ctx context.Context, op operation) ([]string, error)
 
 func (r scriptRun) step(ctx context.Context, op operation) (string, error) {
 	settings := []lts.Option{lts.Retries(op.Retries), lts.Timeout(op.Timeout * time.Millisecond)}
+	if op.Undoes {
+		settings = append(settings, lts.Undoes())
+	}
 	if op.Number != "" {
 		number, err := lts.RunStep(ctx, op.Name, func(ctx context.Context, key string) (int64, error) {
 			number, err := strconv.ParseInt(op.Number, 10, 64)

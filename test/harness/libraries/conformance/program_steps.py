@@ -13,6 +13,8 @@ from light_task_scheduler import App, DoNotRetry, EndedParts, Received, StepFail
 class Script:
     """What both forms of an attempt have in common."""
 
+    kept: EndedParts
+
     def __init__(self, effects: str) -> None:
         self.run, self.effects = current_job(), effects
         self.tries = Path(f"{effects}.steps")
@@ -39,12 +41,14 @@ class Script:
     def log_or_throw(self, operation: Any) -> list[str]:
         if operation["op"] == "throw":
             raise ValueError("outside")
+        if operation["op"] == "failed":
+            return [f"{self.kept.failed} failed"]
         self.run.log(operation["text"])
         return []
 
 
 def options_of(step: Any) -> StepOptions:
-    return {"retries": step.get("retries", 0), "timeout": f"{step.get('timeout', 0)}ms"}
+    return {"retries": step.get("retries", 0), "timeout": f"{step.get('timeout', 0)}ms", "undoes": "undoes" in step}
 
 
 def parts_of(batch: Any) -> list[dict[str, object]]:
@@ -85,6 +89,9 @@ class PlainScript(Script):
             return wait_output(wait(op["name"], op["names"], op["ms"] / 1000))
         if kind == "parts":
             return batch_output(run.run_parts(op["name"], parts_of(op)))
+        if kind == "unread":
+            self.kept = run.run_parts(op["name"], parts_of(op))
+            return []
         if kind == "parallel":
             with ThreadPoolExecutor(len(op["ops"])) as pool:
                 return sum(pool.map(self.perform, op["ops"]), [])
@@ -122,6 +129,9 @@ class AsyncScript(Script):
             return wait_output(await wait(op["name"], op["names"], op["ms"] / 1000))
         if kind == "parts":
             return batch_output(await run.arun_parts(op["name"], parts_of(op)))
+        if kind == "unread":
+            self.kept = await run.arun_parts(op["name"], parts_of(op))
+            return []
         if kind == "parallel":
             return sum(await asyncio.gather(*map(self.perform, op["ops"])), [])
         if kind != "try":

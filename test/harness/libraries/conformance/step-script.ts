@@ -22,8 +22,10 @@ export interface StepOperation {
   refuses?: boolean;
   /** The step goes on only when the file EFFECTS.TASK_ID exists. When it is asked to stop, it throws. */
   holds?: boolean;
-  /** The step performs these operations, which is a mistake. */
+  /** The step performs these operations. Any but `failed` is a mistake. */
   ops?: Operation[];
+  /** The step has the option `undoes`. */
+  undoes?: boolean;
   /** Number of further tries. Without it, there are none. */
   retries?: number;
   /** [step-timeouts] Time limit of a try, in milliseconds. */
@@ -37,6 +39,10 @@ export type Operation =
   | { op: 'signal' | 'message'; name: string; names: string[]; ms: number }
   /** Runs a batch of parts of type `obey`. The output is "NAME=RESULT" of all, sorted and joined by "+". Throws if one has failed. */
   | { op: 'parts'; name: string; parts: Record<string, object> }
+  /** Runs such a batch, and keeps its summary without reading it. It has no output. */
+  | { op: 'unread'; name: string; parts: Record<string, object> }
+  /** Reads the kept summary. The output is "NUMBER failed". */
+  | { op: 'failed' }
   /**
    * Performs `ops` with the language's ordinary error handling. After an error, their outputs are dropped: the output is then
    * "caught", or "caught CODE" for a failed step with a code, and `handler` is performed. With `rethrows`, the error then goes on.

@@ -116,7 +116,8 @@ final class Batches {
     EndedParts awaitEnd() {
       flush();
       var end = waitUntil(request().setMaxParallel(maxParallel), ReadBatchResponse::getEnded);
-      return new EndedParts(end, token -> calls.read(request().setPageToken(token)), mapper);
+      var onRead = attempt.failures.watch(name, end.getFailed());
+      return new EndedParts(end, token -> calls.read(request().setPageToken(token)), mapper, onRead);
     }
 
     private void add(Job part) {

@@ -64,8 +64,9 @@ final class DurableAttempt {
     return within(name, () -> {
       var step = journal.begin(name);
       if (step.getState() != DURABLE_STEP_STATE_MAY_RUN) return decode(name, unlessFailed(step).getResult(), type);
-      var report = tryOnce(new StepTry(job, journal, name, options.orElse(defaults)), work);
-      unlessFailed(journal.record(report));
+      var settings = options.orElse(defaults);
+      var report = tryOnce(new StepTry(job, journal, name, settings), work);
+      unlessFailed(journal.record(report.setUndoes(settings.undoes)));
       return decode(name, report.getResult().getJson(), type);
     });
   }
@@ -86,11 +87,11 @@ final class DurableAttempt {
     return within(name, () -> {
       var step = unlessFailed(journal.begin(name));
       var ended = runBatch(run);
-      if (step.getState() == DURABLE_STEP_STATE_MAY_RUN) recordBatch(name, ended);
-      else if (ended.failed() > 0 && JsonParser.parseString(step.getResult()).getAsJsonObject().get("failed").getAsInt() == 0) {
+      if (step.getState() == DURABLE_STEP_STATE_MAY_RUN) recordBatch(name, batch, ended);
+      else if (ended.end.getFailed() > 0 && JsonParser.parseString(step.getResult()).getAsJsonObject().get("failed").getAsInt() == 0) {
         // The replay has given further parts.
         var later = name + " (later)";
-        if (unlessFailed(journal.begin(later)).getState() == DURABLE_STEP_STATE_MAY_RUN) recordBatch(later, ended);
+        if (unlessFailed(journal.begin(later)).getState() == DURABLE_STEP_STATE_MAY_RUN) recordBatch(later, batch, ended);
       }
       return ended;
     });
@@ -217,9 +218,10 @@ final class DurableAttempt {
     }
   }
 
-  private void recordBatch(String name, EndedParts ended) {
-    var result = StepResult.newBuilder().setJson("{\"failed\":" + ended.failed() + "}");
-    unlessFailed(journal.record(StepItem.newBuilder().setName(name).setResult(result)));
+  private void recordBatch(String name, String batch, EndedParts ended) {
+    var result = StepResult.newBuilder().setJson("{\"failed\":" + ended.end.getFailed() + "}");
+    var unread = job.attempt.failures.isUnread(batch) ? batch : "";
+    unlessFailed(journal.record(StepItem.newBuilder().setName(name).setResult(result).setUnreadBatch(unread)));
   }
 
   private DurableStep unlessFailed(DurableStep step) {

@@ -7,20 +7,23 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import lts.proto.ReadBatchResponse;
 
-/** A batch whose parts have all ended. A failed part does not fail the run, unless the runner throws. */
+/** A batch whose parts have all ended. Failed ones fail the run, unless its runner calls {@link #failed} or {@link #results()}. */
 public final class EndedParts {
-  private final ReadBatchResponse end;
+  final ReadBatchResponse end;
   private final Function<String, ReadBatchResponse> readPage;
   private final Json mapper;
+  private final Runnable onRead;
 
-  EndedParts(ReadBatchResponse end, Function<String, ReadBatchResponse> readPage, Json mapper) {
+  EndedParts(ReadBatchResponse end, Function<String, ReadBatchResponse> readPage, Json mapper, Runnable onRead) {
     this.end = end;
     this.readPage = readPage;
     this.mapper = mapper;
+    this.onRead = onRead;
   }
 
   /** Number of the parts that did not succeed. */
   public int failed() {
+    onRead.run();
     return end.getFailed();
   }
 
@@ -34,6 +37,7 @@ public final class EndedParts {
 
   /** The ends of all parts, in the order in which their names were first stored. They are read page by page. */
   public Stream<PartResult> results() {
+    onRead.run();
     return Stream.iterate(end, Objects::nonNull, page -> page.getNextPageToken().isEmpty() ? null : readPage.apply(page.getNextPageToken()))
         .skip(1)
         .flatMap(page -> page.getResultsList().stream())

@@ -29,6 +29,7 @@ final class HeldAttempt {
   }
 
   final Task task;
+  final Failures failures = new Failures();
   /** The next extension, with the latest progress. */
   volatile ExtendTaskRequest extension;
   /** Time from which the current lease counts. */

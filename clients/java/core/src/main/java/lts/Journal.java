@@ -88,11 +88,12 @@ final class Journal {
   /** Sends one report, and returns its answer. Throws if the attempt is halted, unless the step may still run. */
   DurableStep record(StepItem.Builder item) {
     var task = attempt.task;
-    var request = RecordStepsRequest.newBuilder().setNodeGroup(task.getJob().getNodeGroup()).setNodeId(nodeId).addItems(item);
+    var request = RecordStepsRequest.newBuilder().setNodeGroup(task.getJob().getNodeGroup()).setNodeId(nodeId);
     request.setInstanceId(task.getInstanceId()).setAttempt(task.getAttempt()).setFencingToken(task.getFencingToken());
     synchronized (callLock) {
       var isOfDoneWork = item.hasResult() || item.getError().getHasRun();
       if (!isOfDoneWork && isCutOff()) throw suspension();
+      request.addItems(item.addAllReadBatches(attempt.failures.takeRead()));
       var reply = call(TaskServiceGrpc.getRecordStepsMethod(), request.build());
       needsBegin = reply.getBeginFirst();
       if (reply.hasEnding()) halt(reply.getEnding());
@@ -108,10 +109,11 @@ final class Journal {
     record(StepItem.newBuilder().setName(step).setEnd(StepsEnd.newBuilder().setFailed(true)));
   }
 
-  /** Reports a success of the code, if that has skipped a required step. */
+  /** Reports a success of the code, if that has skipped a required step, or has got failed parts. */
   void recordSuccess() {
     var skipped = firstRequired();
-    if (!skipped.isEmpty()) record(StepItem.newBuilder().setUnreached(skipped).setEnd(StepsEnd.getDefaultInstance()));
+    if (skipped.isEmpty() && attempt.failures.isEmpty()) return;
+    record(StepItem.newBuilder().setUnreached(skipped).setEnd(StepsEnd.getDefaultInstance()));
   }
 
   /** Returns the idempotency key of a step. */

@@ -30,7 +30,13 @@ final class Outcomes {
 
   static EndTaskRequest.Builder perform(Runner runner, JobContext job) {
     var outcome = call(runner, job);
-    return job.durable == null ? outcome : job.durable.outcomeOr(outcome);
+    return job.durable == null ? unlessUnread(outcome, job) : job.durable.outcomeOr(outcome);
+  }
+
+  /** Unread failed parts also fail a run that sleeps, because its next attempt may skip their batch. */
+  private static EndTaskRequest.Builder unlessUnread(EndTaskRequest.Builder end, JobContext job) {
+    var goesOn = end.getOutcome() == ATTEMPT_OUTCOME_SLEEPS || end.getOutcome() == ATTEMPT_OUTCOME_SUCCESS && job.isDone;
+    return job.attempt.failures.error().filter(error -> goesOn).map(error -> of(ATTEMPT_OUTCOME_FAILED, error)).orElse(end);
   }
 
   private static EndTaskRequest.Builder call(Runner runner, JobContext job) {
