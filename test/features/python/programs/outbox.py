@@ -19,11 +19,18 @@ def mail(to: str) -> str:
     return f"mailed {to}"
 
 
+def with_units(field: str, value: object) -> object:
+    """The cases have the milliseconds of the contract."""
+    if isinstance(value, dict):
+        return {name: with_units(name, each) for name, each in value.items()}
+    return f"{value}ms" if field in ("execution_timeout", "delay") and isinstance(value, int) and value > 0 else value
+
+
 def verdict(field: str, value: object) -> str:
     """Uses no namespace, which would make groups longer."""
     job = App(Client(os.environ["URL"]), "names").job("names", db=db)(mail._function)
     try:
-        job.using(fields={field: value}).submit("nobody")
+        job.using(fields={field: with_units(field, value)}).submit("nobody")
     except LtsError as error:
         return error.message.split()[0]
     return "ok"
