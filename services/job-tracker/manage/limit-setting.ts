@@ -5,7 +5,14 @@ import { toKeyLimits, toLimits } from '../status/limits/limit-views.js';
 import type { Ownership } from '../lead/ownership.js';
 import type { CommitPipeline, Settle } from '../queue/commit-pipeline.js';
 import type { GroupQueue, OwnedGroups } from '../queue/owned-groups.js';
-import { type GroupLimits, type Limit, type LimitChange, pausedLimit, splitPause } from '../store/group-limits.js';
+import {
+  type GroupLimits,
+  type Limit,
+  type LimitChange,
+  pausedLimit,
+  splitPause,
+  timedPauseEnd,
+} from '../store/group-limits.js';
 import { allKeys, type KeyLimitChange, type KeyLimits, type LimitKey } from '../store/key-store.js';
 import type { WithStatus } from '../store/status-store.js';
 import type { Dispatcher } from '../dispatch/dispatcher.js';
@@ -140,8 +147,9 @@ function changed(before: GroupLimits, change: LimitChange): GroupLimits {
     change[name] === undefined ? before[name] : (change[name] ?? undefined);
   const known = splitPause(before);
   const maxRunning = change.maxRunning === undefined ? known.maxRunning : (change.maxRunning ?? undefined);
-  const isEndless = known.isPaused && before.pausedUntil === undefined;
-  const newEnd = isEndless ? undefined : (change.pausedUntil ?? undefined);
+  const isEndless = known.isPaused && timedPauseEnd(before) === undefined;
+  // A timed pause does not shorten one without an end.
+  const newEnd = isEndless && change.pausedUntil ? before.pausedUntil : (change.pausedUntil ?? undefined);
   return {
     backlog: pick('backlog'),
     maxRunning: (change.isPaused ?? known.isPaused) ? pausedLimit(maxRunning) : maxRunning,

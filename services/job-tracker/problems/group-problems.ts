@@ -9,7 +9,7 @@ import type { GroupQueue } from '../queue/owned-groups.js';
 import { explainSeparation } from '../status/explain/explain-separation.js';
 import { explainReady, holdingLimit } from '../status/explain/explain.js';
 import { stateOf } from '../status/nodes/node-list.js';
-import { splitPause } from '../store/group-limits.js';
+import { splitPause, timedPauseEnd } from '../store/group-limits.js';
 import type { Finding, Problem } from './problem.js';
 
 /** Wait of the oldest ready run from which a group has a problem. */
@@ -40,7 +40,7 @@ export function queueFindings(
   }
   // A pause solves nothing, so open problems stay, muted.
   const open = found.filter(({ kind }) => before.some((each) => each.kind === kind && each.node_group === name));
-  const { pausedUntil } = group.gate.limits;
+  const pausedUntil = timedPauseEnd(group.gate.limits);
   const values = pausedUntil ? { paused_until: formatInstant(pausedUntil, '') } : {};
   return [{ kind: 'PAUSED', node_group: name, count, values }, ...open];
 }

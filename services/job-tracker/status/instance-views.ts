@@ -20,6 +20,7 @@ import type { OwnedGroups } from '../queue/owned-groups.js';
 import type { FeedbackRow, StoredLogRow } from '../store/log-and-feedback-rows.js';
 import type { AttemptRow, InstanceRow } from '../store/status-store.js';
 import { fitText } from './fit-texts.js';
+import { adoptionPause } from '../store/group-limits.js';
 import { pauseEndOf, toLimits } from './limits/limit-views.js';
 
 /** Converts a stored instance to its message. Progress is only known to the owner's memory. */
@@ -145,6 +146,7 @@ export function toQueue(
     feedback_unclaimed_since: unclaimedSince,
     ...(limits === undefined ? {} : { limits }),
     ...pauseEndOf(group),
+    ...(group?.gate.limits.pausedUntil === adoptionPause && { paused_by_adoption: true }),
   };
 }
 

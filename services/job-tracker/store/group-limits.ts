@@ -10,7 +10,7 @@ export interface GroupLimits {
   startsPerSecond?: number | undefined;
   /** Time for which the rates of the group and of its keys save unused starts. Default: a second. */
   burstMs?: number | undefined;
-  /** Time at which the owner ends the pause. Undefined for a pause without an end. */
+  /** Time at which the owner ends the pause. Undefined for an operator's pause without an end; see also `adoptionPause`. */
   pausedUntil?: number | undefined;
   /** Time from the end of a run to the erasure of its content. */
   eraseAfterMs?: number | undefined;
@@ -38,13 +38,21 @@ export function pausedLimit(maxRunning: number | undefined): number {
   return maxRunning === undefined ? pausedWithoutLimit : pausedWithoutLimit - 1 - maxRunning;
 }
 
+/** The `pausedUntil` of the pause of an adoption, which never comes. */
+export const adoptionPause: number = Number.MAX_SAFE_INTEGER;
+
+/** Returns the time at which a pause ends by itself, or undefined. */
+export function timedPauseEnd({ pausedUntil }: GroupLimits): number | undefined {
+  return pausedUntil === adoptionPause ? undefined : pausedUntil;
+}
+
 /** The rest of an UPDATE of either store that pauses all groups like `pausedLimit`, and returns those that it has changed. */
-export const pauseAllSql = `SET paused_until = NULL,
+export const pauseAllSql = `SET paused_until = ${adoptionPause},
   max_running = CASE WHEN max_running < 0 THEN max_running ELSE coalesce(${pausedLimit(0)} - max_running, ${pausedWithoutLimit}) END
-  WHERE coalesce(max_running, 0) >= 0 OR paused_until IS NOT NULL RETURNING name`;
+  WHERE coalesce(max_running, 0) >= 0 OR paused_until < ${adoptionPause} RETURNING name`;
 
 /** The condition of either store for a group that is paused without an end. */
-export const isPausedSql = 'max_running < 0 AND paused_until IS NULL';
+export const isPausedSql = `max_running < 0 AND (paused_until IS NULL OR paused_until = ${adoptionPause})`;
 
 /** The reverse of `pausedLimit`, also for groups that are not paused. */
 export function splitPause({ maxRunning }: GroupLimits): { isPaused: boolean; maxRunning: number | undefined } {

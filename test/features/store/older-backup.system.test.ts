@@ -53,7 +53,7 @@ describe.each(['sqlite', 'postgres'] as const)('an older backup is restored on %
     await expectProblem(scene, from, until);
     await scene.until('mail', ({ state }) => state === 'INSTANCE_STATE_READY');
     expect(cluster.witness.starts('mail')).toHaveLength(1);
-    await lts(['queue', 'resume', 'work', '--target', tracker.address]);
+    await lts(['queue', 'resume', '--all', '--target', tracker.address]);
     await expectNoAttemptRepeated(scene);
     await expectGreaterToken(scene, 'restored');
     expect(cluster.workers[0]?.logged('task.refused')).toEqual([]);
@@ -106,6 +106,23 @@ describe.each(['sqlite', 'postgres'] as const)('an older backup is restored on %
       paused: [],
       paused_before: ['work'],
     });
+  });
+
+  it('lets a resume of all groups end its pauses, but not those of an operator', async () => {
+    const scene = await RewindScene.start({ store: kind });
+    const tracker = scene.cluster.tracker('a');
+    const queue = (line: string) => lts(['queue', ...line.split(' '), '--target', tracker.address]);
+    for (const line of ['pause before', 'limit after --max-running 3', 'limit timed --max-running 3'])
+      await queue(line);
+    await tracker.kill();
+    await store(scene.cluster, 'adopt', '--paused');
+    await tracker.start();
+    await scene.submit('waits', {});
+    for (const line of ['pause after', 'pause timed --for 1ms']) await queue(line);
+    const { out, err } = await queue('resume --all -o json');
+    expect(JSON.parse(out)).toMatchObject(['timed', 'work'].map((node_group) => ({ node_group, paused: false })));
+    expect(err.match(/(?<=group )\w+/g)?.toSorted()).toEqual(['after', 'before']);
+    await scene.until('waits', ({ state }) => state === 'INSTANCE_STATE_SUCCEEDED');
   });
 });
 

@@ -62,7 +62,8 @@ export const resumeOptions = {
   all: {
     schema: bool(),
     default: false,
-    description: 'Resumes all groups that were paused with --for. Groups that are paused indefinitely stay paused.',
+    description:
+      'Resumes all groups that were paused with --for or by lts store adopt. Those that an operator has paused without an end stay paused.',
   },
 } as const;
 

@@ -36,13 +36,11 @@ export const resumeQueue: ClientHandler<ValuesOf<typeof resumeOptions>> = async 
   const [group, change] = [namedGroup(call), { limits: { paused: false } }];
   if (group !== undefined) return changeOne(call, group, change);
   const paused = (await allQueues(call.target)).filter(({ limits }) => limits?.paused);
-  for (const { node_group: name } of paused.filter((queue) => !queue.paused_until))
-    call.output.message(staysPaused(name));
-  return changeAll(
-    call,
-    paused.flatMap((queue) => (queue.paused_until ? queue.node_group : [])),
-    change,
-  );
+  const ending: string[] = [];
+  for (const { node_group: name, paused_until: until, paused_by_adoption: isAdopted } of paused)
+    if (until || isAdopted) ending.push(name);
+    else call.output.message(staysPaused(name));
+  return changeAll(call, ending, change);
 };
 
 const staysPaused = (group: string): string =>

@@ -76,7 +76,7 @@ export const runAdopt: StoreHandler<ValuesOf<typeof adoptOptions>> = async ({ co
       : `cluster ${config.cluster} uses this store from now on; ${was}`;
   const next = options.paused
     ? [
-        'No job starts until you resume its group:',
+        'No job starts until you resume its group, one at a time or with "lts queue resume --all":',
         ...paused.map((group) => `  lts queue resume ${group}`),
         ...adopted.pausedBefore.map((group) => `  ${group} was paused already`),
       ]

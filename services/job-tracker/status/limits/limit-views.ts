@@ -8,7 +8,7 @@ import { groupCheck, groupForm, requiredKeyCheck } from '../../../../shared/job/
 import { type FieldCheck, whole } from '../../../../shared/job/field-checks.js';
 import { groupLimitChecks, keyLimitChecks, noLimit } from '../../../../shared/job/limit-fields.js';
 import type { GroupQueue } from '../../queue/owned-groups.js';
-import { type LimitChange, splitPause, unevenBurstMs } from '../../store/group-limits.js';
+import { type LimitChange, splitPause, timedPauseEnd, unevenBurstMs } from '../../store/group-limits.js';
 import type { KeyLimitChange, KeyLimits } from '../../store/key-store.js';
 
 /** Returns the members that are not undefined, or undefined if there is none. */
@@ -38,7 +38,7 @@ export function toLimits(group: Pick<GroupQueue, 'gate' | 'keyLimits'> | undefin
 
 /** Returns the end of a timed pause as a field of a reply. */
 export function pauseEndOf(group: Pick<GroupQueue, 'gate'> | undefined): { paused_until?: number } {
-  return given({ paused_until: group?.gate.limits.pausedUntil }) ?? {};
+  return given({ paused_until: group && timedPauseEnd(group.gate.limits) }) ?? {};
 }
 
 /** Converts the limits of a key to their message. Returns undefined if there is none. */
