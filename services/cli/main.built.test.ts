@@ -64,7 +64,6 @@ const jobService = {
     return {
       outcome: 'CANCEL_OUTCOME_CANCELLED' as const,
       instance_ids: [request.instance_id || request.task_id, request.node_group],
-      schedule_id: request.task_id === 'nightly' ? 's-1' : '',
     };
   }),
 };
@@ -361,13 +360,6 @@ describe('lts', () => {
     });
   });
 
-  it('says that the cancel of a task has ended its schedule', async () => {
-    expect(await run(['job', 'cancel', '--task-id', 'nightly', '--group', 'g'])).toMatchObject({
-      code: 0,
-      err: 'task nightly was a schedule; it no longer fires, and is deleted. With --all or --state, a cancel keeps the schedule; to bring the schedule back within the retention: lts schedule restore --task-id nightly --group g\n',
-    });
-  });
-
   it('says how a task ended that can no longer be cancelled', async () => {
     const ended = await run(['job', 'cancel', '--task-id', 'over', '--group', 'g']);
     expect(ended).toMatchObject({
@@ -485,7 +477,7 @@ describe('lts', () => {
       `${waits}\n--replace cannot replace a one-shot job with a schedule${cancel('none')}`,
     );
     expect(await submit('nightly', '--replace')).toBe(
-      `${stands}\n--replace cannot replace a schedule with a one-shot job${cancel('nightly')}`,
+      `${stands}\n--replace cannot replace a schedule with a one-shot job; delete it first: lts schedule delete --task-id nightly --group taken\n`,
     );
     expect(await submit('none')).toBe(`${waits}; to replace it with this one: --replace\n`);
     expect(await submit('over')).toBe(

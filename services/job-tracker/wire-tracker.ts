@@ -412,7 +412,7 @@ function wireIntake(earlier: UpToRunPath, { config, newId }: TrackerPorts, wired
   const enrollment = new Enrollment(pipeline, scheduler, clock);
   const admission = new Admission({ ...deps, enrollment, minStartRate: config.minStartRate });
   const releaseHeld = (nodeGroup: string): void => admission.held.releaseGroup(groups.groups.get(nodeGroup));
-  const cancellation = new Cancellation(ownership, pipeline, follow, scheduler, runParts, clock, releaseHeld);
+  const cancellation = new Cancellation(ownership, pipeline, follow, scheduler, runParts, deps, releaseHeld);
   return {
     submitStreams: new SubmitStreams(),
     disk,

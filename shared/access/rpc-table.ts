@@ -58,7 +58,7 @@ const rows: RpcRows = {
   'JobService/SubmitStream': { ...submitRow, roles: ['submit', 'work'] },
   'JobService/CancelJob': {
     roles: ['submit', 'work', 'operate'],
-    // A cancel by task also ends a schedule.
+    // A worker cancels only runs whose ids it has.
     stricter: {
       when: ({ instance_id: id, request_id: requestId }) => id === '' && !requestId,
       roles: ['submit', 'operate'],
@@ -150,7 +150,7 @@ const rows: RpcRows = {
   'ScheduleService/SkipNextTime': changeScheduleRow,
   'ScheduleService/SuspendSchedule': changeScheduleRow,
   'ScheduleService/ResumeSchedule': changeScheduleRow,
-  'ScheduleService/DeleteSchedule': changeScheduleRow,
+  'ScheduleService/DeleteSchedule': { ...changeScheduleRow, roles: ['submit', 'operate'] },
   'ScheduleService/RestoreSchedule': { ...changeScheduleRow, roles: ['submit', 'operate'], timeoutMs: stepTimeoutMs },
 
   'WorkerService/Work': { roles: ['work'], scope: 'stream', effect: 'upkeep', route: 'both' },

@@ -22,7 +22,7 @@ const everydayCalls: [purpose: string, name: MethodName][] = [
   ['Submit many', 'JobService/SubmitJobs'],
   ['Read a run', 'AdminService/GetInstance'],
   ['Wait for a run, or watch the results of a group', 'FeedbackService/WatchResults'],
-  ['Cancel a run or a schedule', 'JobService/CancelJob'],
+  ['Cancel a run', 'JobService/CancelJob'],
   ['Run a failed job again', 'JobService/RetryJobs'],
   ['List runs, such as the ready or the executing ones', 'AdminService/ListInstances'],
   ['List schedules', 'ScheduleService/ListSchedules'],

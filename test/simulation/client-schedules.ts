@@ -136,7 +136,8 @@ export class ClientSchedules {
         this.open--;
         const { reason = '', message } = error instanceof LtsError ? error : { message: String(error) };
         this.#world.trace(`${does} ${name.task_id} ${reason}`);
-        if (!expected.has(reason))
+        // The task may have a new schedule by the time of the cancel.
+        if (!expected.has(reason) && !(does === 'cancel' && message.includes('is a schedule')))
           this.#world.history.violate(0, `${does} of ${name.task_id} was answered ${reason} ${message}`);
       },
     );
@@ -150,11 +151,11 @@ export class ClientSchedules {
       if (isKept && schedule?.state === 'SCHEDULE_STATE_SUSPENDED') this.#holds(name, schedule);
     } else if (does === 'resume') await this.#calls.resume(name);
     else if (does === 'delete') await this.#calls.delete(name);
-    else if (does === 'cancel')
-      await callOwner(this.#parts, 'JobService/CancelJob', name, callMs).then(({ instance_ids }) =>
-        this.#world.history.cancelAcked(instance_ids, this.#world.scheduler.now),
-      );
-    else {
+    else if (does === 'cancel') {
+      await this.#calls.delete(name);
+      const { instance_ids } = await callOwner(this.#parts, 'JobService/CancelJob', name, callMs);
+      this.#world.history.cancelAcked(instance_ids, this.#world.scheduler.now);
+    } else {
       const instance_id = this.#newId();
       await this.#calls.trigger({
         ...name,

@@ -7,8 +7,8 @@ import { storedCancel } from './entries.js';
 const liveStates = ['INSTANCE_STATE_WAITING', 'INSTANCE_STATE_READY', 'INSTANCE_STATE_EXECUTING'] as const;
 
 /**
- * Sends a stored cancel. A cancel by task applies only to jobs that existed at its time: the task's schedule if that is
- * old enough, otherwise its live instances that are. Jobs that are gone are ignored. Throws LtsError.
+ * Sends a stored cancel. A cancel by task applies only to jobs that existed at its time: its live instances
+ * that are old enough. If it has a schedule that is, the tracker refuses the cancel. Jobs that are gone are ignored. Throws LtsError.
  */
 export async function sendCancel(deps: CallDeps, entry: StoredEntry, timeoutMs: number): Promise<void> {
   const { instanceId, requestId = '', taskId, nodeGroup, at } = storedCancel(entry);

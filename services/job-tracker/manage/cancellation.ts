@@ -6,23 +6,26 @@ import type { CancelJobResponse } from '../../../shared/grpc/generated/lts/v1/Ca
 import { isId } from '../../../shared/ids.js';
 import { groupForm } from '../../../shared/job/job-names.js';
 import { isTaskId } from '../../../shared/job/names/name-rule.js';
+import { scheduleCancelRefusal } from '../../../shared/schedule/cancel-refusal.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { RunParts } from '../complete/run-parts.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import type { Ownership } from '../lead/ownership.js';
 import type { CommitPipeline, Settle } from '../queue/commit-pipeline.js';
+import type { QueueStore } from '../store/queue-store.js';
 import type { Cancel, CancelOutcome } from '../store/transitions.js';
 import type { Scheduler } from '../schedule/scheduler.js';
 import { capResult } from '../../../shared/text/cap-text.js';
 import { storable } from '../complete/storable.js';
 
-/** Cancels jobs: waiting runs end at once, running ones are asked to stop, and a schedule fires no more. */
+/** Cancels jobs: waiting runs end at once, and running ones are asked to stop. */
 export class Cancellation {
   readonly #ownership: Ownership;
   readonly #pipeline: CommitPipeline;
   readonly #follow: FollowCommits;
   readonly #scheduler: Scheduler;
   readonly #runParts: Pick<RunParts, 'cancelled'>;
+  readonly #store: Pick<QueueStore, 'readSchedule'>;
   readonly #clock: Clock;
   readonly #releaseHeld: (nodeGroup: string) => void;
 
@@ -32,7 +35,7 @@ export class Cancellation {
     follow: FollowCommits,
     scheduler: Scheduler,
     runParts: Pick<RunParts, 'cancelled'>,
-    clock: Clock,
+    { store, clock }: { store: Pick<QueueStore, 'readSchedule'>; clock: Clock },
     releaseHeld: (nodeGroup: string) => void,
   ) {
     this.#ownership = ownership;
@@ -40,6 +43,7 @@ export class Cancellation {
     this.#follow = follow;
     this.#scheduler = scheduler;
     this.#runParts = runParts;
+    this.#store = store;
     this.#clock = clock;
     this.#releaseHeld = releaseHeld;
   }
@@ -66,16 +70,36 @@ export class Cancellation {
         as: { state: 'CANCELLED', message: storable(capResult(message).text), endCause: endCauseOf(request) },
       }),
     };
-    const done = await this.apply(cancel);
+    const done = await (id === '' ? this.#applyUnlessSchedule(cancel, taskId) : this.apply(cancel));
     if (!hasFound(done)) {
       throw new LtsError(
         'INSTANCE_NOT_FOUND',
         id === ''
           ? `group ${nodeGroup} has no task ${taskId} to cancel; it has ended, or the id or the group is wrong`
-          : `group ${nodeGroup} has no instance ${id}; check the id and the group. A schedule is cancelled by its task_id, which deletes it`,
+          : `group ${nodeGroup} has no instance ${id}; check the id and the group`,
       );
     }
-    return { ...toResponse(done), schedule_id: done.schedule ?? '' };
+    return toResponse(done);
+  }
+
+  /** The store would end a schedule with its task, so the cancel is added only if none is stored or on its way there. */
+  async #applyUnlessSchedule(cancel: Cancel, taskId: string): Promise<CancelOutcome> {
+    const { partition, nodeGroup } = cancel;
+    for (;;) {
+      const epoch = this.#ownership.epochOf(this.#ownership.require(nodeGroup));
+      const seen = { isEnrolled: false };
+      const endWatch = this.#pipeline.onAdded((t) => {
+        seen.isEnrolled ||= t.kind === 'enroll' && t.taskId === taskId && t.nodeGroup === nodeGroup;
+      });
+      try {
+        await this.#pipeline.barrier();
+        if (await this.#store.readSchedule(nodeGroup, taskId)) throw scheduleCancelRefusal(nodeGroup, taskId);
+        if (!seen.isEnrolled && this.#ownership.epochOf(partition) === epoch)
+          return await this.apply({ ...cancel, at: this.#clock.now() });
+      } finally {
+        endWatch();
+      }
+    }
   }
 
   /** Applies a cancel in an owned partition. */
@@ -106,9 +130,7 @@ function hasFound({ cancelled, cancelling, ended, schedule }: CancelOutcome): bo
 /** Maximum number of ids in a reply, which keeps it below the message limit. */
 export const maxListedIds = 1_000;
 
-/** Lists the schedule among its runs, because it has an id like theirs. */
-function toResponse({ cancelled: instances, cancelling, ended, schedule, left }: CancelOutcome): CancelJobResponse {
-  const cancelled = schedule === undefined ? instances : [...instances, { id: schedule }];
+function toResponse({ cancelled, cancelling, ended, left }: CancelOutcome): CancelJobResponse {
   if (cancelling.length > 0) {
     return named(
       'CANCEL_OUTCOME_CANCELLING',

@@ -104,7 +104,9 @@ describe.each(storesFor('sqlite'))('every kind of job, on %s,', (store) => {
         await eventually(() => witness.units(task).filter((unit) => unit === last).length >= 2, {
           what: `${task} ran twice`,
         });
-        await suite.client.cancel({ task_id: task, node_group: group });
+        await suite.client.schedules.delete({ task_id: task, node_group: group });
+        // The last run may have ended by now.
+        await suite.client.cancel({ task_id: task, node_group: group }).catch(() => undefined);
         return overlaps;
       },
       () => [],

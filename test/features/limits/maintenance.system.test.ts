@@ -8,7 +8,7 @@ afterAll(() => suite.stop());
 const lts = (line: string): Promise<string> => suite.lts(...line.split(' '));
 const rare = { cron_expression: '0 3 29 2 *', blocking_policy: { strategy: 'SERIAL' } } as const;
 
-it('a cancel by task touches only runs if it has a filter, and says what the bare form does', async () => {
+it('a cancel by task touches only runs if it has a filter, and the bare form is refused', async () => {
   const sync = { task_id: 'sync', node_group: 'etl' };
   await suite.client.submit({ ...sync, ...rare });
   const other = await suite.client.submit({ task_id: 'other', node_group: 'etl' });
@@ -16,7 +16,8 @@ it('a cancel by task touches only runs if it has a filter, and says what the bar
   const states = async (): Promise<string> => (await suite.client.list(sync)).instances.map(stateOf).join(' ');
   const cancel = (more: string): Promise<string> => lts(`job cancel --task-id sync --group etl ${more}`.trim());
 
-  expect(await cancel('--dry-run')).toMatch(/3 jobs match[^]*also deletes a schedule/);
+  for (const bare of ['', '--dry-run']) expect(await cancel(bare)).toMatch(/lts schedule delete.*--all/);
+  expect(await cancel('--all --dry-run')).toContain('3 jobs match');
   await cancel('--due-from +1h');
   expect(await states()).toBe('WAITING WAITING READY');
   await cancel('--state WAITING');
@@ -25,9 +26,6 @@ it('a cancel by task touches only runs if it has a filter, and says what the bar
   expect(await states()).toBe('CANCELLED CANCELLED CANCELLED');
   expect(stateOf(await suite.client.get({ instance_id: other.instance_id }))).toBe('READY');
   expect(await lts('schedule list --group etl')).toContain('sync');
-
-  expect(await cancel('')).toContain('is deleted');
-  expect(await lts('schedule list --group etl')).not.toContain('sync');
 });
 
 it('a pause of all groups covers idle schedules, and gives the former state back', async () => {

@@ -204,7 +204,7 @@ describe('managing a schedule', () => {
       });
       const second = await fixture.cron();
       expect(await fixture.shown()).toMatchObject({ schedule_id: second, state: 'SCHEDULE_STATE_ACTIVE' });
-      await fixture.fixture.parts.cancellation.cancel({ node_group: 'g', task_id: 'task', instance_id: '' });
+      await fixture.control.remove(fixture.name);
       expect(await fixture.shown()).toMatchObject({
         schedule_id: second,
         state: 'SCHEDULE_STATE_DELETED',
@@ -227,9 +227,10 @@ describe('managing a schedule', () => {
       await expect(fixture.control.get(fixture.name, true)).rejects.toMatchObject({ reason: 'NOT_FOUND' });
     });
 
-    it('stops running jobs with cancel', async () => {
-      const id = await fixture.cron();
+    it('stops running jobs with a cancel after the delete', async () => {
+      await fixture.cron();
       const first = await fixture.got(1);
+      await fixture.control.remove(fixture.name);
       const answer = await fixture.fixture.parts.cancellation.cancel({
         node_group: 'g',
         task_id: 'task',
@@ -237,9 +238,8 @@ describe('managing a schedule', () => {
       });
       expect(answer).toEqual({
         outcome: 'CANCEL_OUTCOME_CANCELLING',
-        instance_ids: expect.arrayContaining([first, id]),
-        instance_count: expect.any(Number),
-        schedule_id: id,
+        instance_ids: [first],
+        instance_count: 1,
       });
       expect(await fixture.finish(first, 'CANCELLED')).toMatchObject({ state: 'CANCELLED' });
       await fixture.minutes(2);
@@ -249,14 +249,8 @@ describe('managing a schedule', () => {
     it('returns the first thousand of very many runs, says that there are more, and ends them all', async () => {
       await fixture.cron({ cron_expression: '0 0 1 1 *', rely_on_prev_cycle: false });
       await Promise.all(Array.from({ length: 1_100 }, () => fixture.trigger()));
-      const answer = await fixture.fixture.parts.cancellation.cancel({
-        node_group: 'g',
-        task_id: 'task',
-        instance_id: '',
-      });
-      expect(answer.instance_ids).toHaveLength(1_000);
-      // The runs that were read before the answer, and the schedule.
-      expect(answer).toMatchObject({ instance_count: 1_001, more: true });
+      const answer = await fixture.control.remove(fixture.name);
+      expect([answer.cancelled.length, answer.more]).toEqual([1_000, true]);
       const { groups } = fixture.fixture.parts;
       await fixture.until(() => groups.group('g', 0).readyCount === 0 && !groups.hasHalted('g'), 'all have ended');
       const { rows } = await fixture.fixture.store.status.listInstances({
@@ -269,15 +263,13 @@ describe('managing a schedule', () => {
       expect(rows).toHaveLength(1_100);
     });
 
-    it('cancels a schedule that has no run, also a suspended one', async () => {
+    it('refuses to cancel a schedule, also a suspended one without a run', async () => {
       const id = await fixture.cron({ cron_expression: '0 0 1 1 *' });
       await fixture.control.suspend(fixture.name);
-      expect(
-        await fixture.fixture.parts.cancellation.cancel({ node_group: 'g', task_id: 'task', instance_id: '' }),
-      ).toEqual({ outcome: 'CANCEL_OUTCOME_CANCELLED', instance_ids: [id], instance_count: 1, schedule_id: id });
       await expect(
         fixture.fixture.parts.cancellation.cancel({ node_group: 'g', task_id: 'task', instance_id: '' }),
-      ).rejects.toMatchObject({ reason: 'INSTANCE_NOT_FOUND' });
+      ).rejects.toMatchObject({ reason: 'INVALID_ARGUMENT' });
+      expect(await fixture.shown()).toMatchObject({ schedule_id: id, state: 'SCHEDULE_STATE_SUSPENDED' });
     });
 
     it('cancels a single run, while the schedule continues', async () => {

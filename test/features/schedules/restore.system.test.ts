@@ -27,7 +27,7 @@ it.each<[string, Partial<JobInput>]>([
   const { lts, effects, schedules } = await scheduled({ ...hourly, ...more });
   await lts.advance('1h');
   await schedules.update({ ...name, payload: 'edited' });
-  await lts.client.cancel(name);
+  await schedules.delete(name);
   await lts.advance('3h');
 
   expect(await schedules.restore(name)).toMatchObject({ changed: true });

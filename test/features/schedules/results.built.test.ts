@@ -115,9 +115,9 @@ describe.each(tried)('%s', (_name, kind, rely) => {
     async (how) => {
       await submit({ max_retry_times: 5 });
       const id = await fixture.got(1);
+      await fixture.control[how === 'suspend' ? how : 'remove'](fixture.name);
       if (how === 'cancel')
         await fixture.fixture.parts.cancellation.cancel({ node_group: 'g', task_id: 'task', instance_id: '' });
-      else await fixture.control[how](fixture.name);
       const ended = await fixture.finish(id, 'LATER');
       expect(ended.state).toBe(how === 'cancel' ? 'CANCELLED' : 'FAILED');
       await fixture.minutes(3);

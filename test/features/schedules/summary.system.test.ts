@@ -26,9 +26,9 @@ it('marks a skipped time, and counts manual runs', async () => {
   await page.locator('.facts').getByText('2', { exact: true }).waitFor();
 });
 
-it('restores a schedule that a cancel has deleted', async () => {
+it('restores a deleted schedule with the command', async () => {
   await suite.submit('audit', yearly);
-  await suite.lts('job', 'cancel', ...selector('audit'));
+  await suite.lts('schedule', 'delete', ...selector('audit'));
   expect(await suite.lts('schedule', 'restore', ...selector('audit'))).toContain('is restored, and suspended');
   expect(await suite.lts('schedule', 'get', ...selector('audit'))).toContain('SUSPENDED');
 });

@@ -1,5 +1,4 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
-import { restoreHint } from '../../output/schedule-hints.js';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import type { CancelJobResponse__Output } from '../../../../shared/grpc/generated/lts/v1/CancelJobResponse.js';
 import type { ClientHandler } from '../../command.js';
@@ -34,10 +33,6 @@ export const cancelJob: ClientHandler<ValuesOf<typeof cancelOptions>> = async (c
   if (further > 0) output.message(`and ${further} further instances`);
   if (answer.more)
     output.message('very many runs were waiting: the others are being cancelled now, and none of them will start');
-  if (answer.schedule_id !== '')
-    output.message(
-      `task ${name.task_id} was a schedule; it no longer fires, and is deleted. With --all or --state, a cancel keeps the schedule; ${restoreHint(name)}`,
-    );
   if (answer.instance_ids.length === 0) output.message(outcome);
   return 'ok';
 };

@@ -3,6 +3,8 @@ import { cancelRunsOfTask } from './cancel-runs.js';
 import type { CancelJobsRequest } from '../../../../shared/grpc/generated/lts/v1/CancelJobsRequest.js';
 import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
 import type { InstanceState } from '../../../../shared/grpc/generated/lts/v1/InstanceState.js';
+import { scheduleCancelRefusal } from '../../../../shared/schedule/cancel-refusal.js';
+import { liveSchedule } from '../schedule/schedule-changes.js';
 import { systemClock } from '../../../../shared/time/clock.js';
 import type { Column } from '../../output/columns.js';
 import type { ClientCall } from '../../command.js';
@@ -50,6 +52,10 @@ export async function cancelMatching({
   if (taskId === '') throw new UsageError('--task-id is empty; name the task');
   if (isUnfiltered && taskId === undefined)
     throw new UsageError('say which jobs: --type, --state, --due-from, --due-before, or --all');
+  if (isUnfiltered && options.limit === undefined && taskId !== undefined) {
+    const schedule = await liveSchedule({ node_group: group, task_id: taskId }, target);
+    if (schedule !== undefined) throw scheduleCancelRefusal(group, taskId);
+  }
   refuseEmptyState(options);
   refuseRepeats(repeated);
   const period = parsePeriod(dueFrom, dueBefore, systemClock.now(), '--due-');
@@ -76,7 +82,5 @@ export async function cancelMatching({
           'jobs were cancelled, or their workers were asked to stop them',
         ),
   );
-  if (isUnfiltered && options.limit === undefined)
-    output.message('to cancel these runs, use --all in place of --dry-run; --task-id alone also deletes a schedule');
   return 'ok';
 }

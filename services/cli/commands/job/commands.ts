@@ -67,8 +67,8 @@ export const jobCommands: CommandSet = {
     command({
       path: ['job', 'cancel'],
       description:
-        'Cancels a waiting job, or asks the worker of a running job to stop it. With filters, cancels all matching jobs of a group or a task. --task-id alone also deletes a schedule.',
-      arguments: [{ ...instanceId, description: 'Id of the run to cancel. Its schedule is not deleted.' }],
+        'Cancels a waiting job, or asks the worker of a running job to stop it. With filters, cancels all matching jobs of a group or a task.',
+      arguments: [{ ...instanceId, description: 'Id of the run to cancel.' }],
       options: cancelOptions,
       examples: [
         'lts job cancel --task-id hello --group demo',

@@ -45,7 +45,7 @@ export const cancelOptions = {
   ...runOptions,
   taskId: {
     ...runOptions.taskId,
-    description: 'Task whose live runs are cancelled. Without a filter or --all, its schedule is deleted too.',
+    description: 'Task whose live runs are cancelled. For a schedule, add a filter or --all.',
   },
   type: { schema: text({ max: 255 }), description: 'Cancels only jobs of the group with this type.' },
   state: {
@@ -61,7 +61,7 @@ export const cancelOptions = {
   all: {
     schema: bool(),
     default: false,
-    description: 'Cancels all jobs of the group, or of --task-id, that wait or run. Schedules are not deleted.',
+    description: 'Cancels all jobs of the group, or of --task-id, that wait or run.',
   },
   limit: {
     schema: int({ min: 1 }),

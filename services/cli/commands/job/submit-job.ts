@@ -57,8 +57,9 @@ async function explainDuplicate(job: Job, existingId: string, target: Target): P
     : `a one-shot job of task ${name.task_id} already waits; see: lts job get ${existingId}`;
   if (scheduleStands === isSchedule(job))
     return job.replace_on_exist === true ? there : `${there}; to replace it with this one: --replace`;
+  const removal = scheduleStands ? 'delete it first: lts schedule delete' : 'cancel it first: lts job cancel';
   const mine = scheduleStands ? 'a one-shot job' : 'a schedule';
-  return `${there}\n--replace cannot replace ${scheduleStands ? 'a schedule' : 'a one-shot job'} with ${mine}; cancel it first: lts job cancel ${which}`;
+  return `${there}\n--replace cannot replace ${scheduleStands ? 'a schedule' : 'a one-shot job'} with ${mine}; ${removal} ${which}`;
 }
 
 function notFound(error: unknown): false {
