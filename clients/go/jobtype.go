@@ -54,7 +54,7 @@ func (t JobType[T]) Find(ctx context.Context, c *Client, taskID string) (Run, er
 // Schedule returns a schedule for Client.ApplySchedules or Client.PutSchedule. It needs the option Cron or Every.
 func (t JobType[T]) Schedule(taskID string, payload T, options ...Option) Schedule {
 	job, err := t.job(payload, options)
-	job.TaskId = taskID
+	job.TaskId, job.SameTypeOnly = taskID, false
 	return Schedule{job, err}
 }
 
@@ -104,7 +104,7 @@ func warnOfMissingRetries(ctx context.Context, attempt *Attempt, declared int32,
 }
 
 func (t JobType[T]) job(payload T, options []Option) (job *ltspb.Job, err error) {
-	job = &ltspb.Job{NodeGroup: t.group, Type: t.name}
+	job = &ltspb.Job{NodeGroup: t.group, Type: t.name, SameTypeOnly: true}
 	if raw, ok := any(&payload).(*[]byte); ok {
 		job.Payload = *raw
 	} else {

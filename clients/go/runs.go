@@ -20,12 +20,10 @@ type Run struct {
 	isOnItsWay bool
 }
 
-// prepareSubmit gives a job its id, its trace and the guard against another type with its TaskID.
+// prepareSubmit gives a job its id and its trace.
 func prepareSubmit(ctx context.Context, job *ltspb.Job, now time.Time) Run {
 	countDelayFrom(now, job)
 	job.InstanceId = cmp.Or(job.InstanceId, newIDAt(now))
-	job.SameTypeOnly = job.SameTypeOnly || !job.ReplaceOnExist
-	job.WarnOtherType = !job.SameTypeOnly
 	injectTrace(ctx, job)
 	return Run{ID: job.InstanceId, group: job.NodeGroup, requestID: job.GetRequestId()}
 }

@@ -113,7 +113,7 @@ func (t JobType[T]) childJob(payload *T, options []Option) (job *ltspb.Job, err 
 }
 
 func clearRunFields(job *ltspb.Job) {
-	job.TaskId, job.RequestId = "", nil
+	job.TaskId, job.RequestId, job.SameTypeOnly = "", nil, false
 	job.ReplaceOnExist, job.IgnoreOnExist, job.MaxDebounce = false, false, 0
 	job.TriggerTime, job.Delay = 0, nil
 	job.NeedFeedback, job.SubmitNodeGroup = false, ""

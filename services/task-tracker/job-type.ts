@@ -123,7 +123,7 @@ export function jobType(definition: Definition): JobType<unknown> {
       if (typeof all['task_id'] === 'string' && all['task_id'] !== '') all['task_id'] = scope + all['task_id'];
       const job = checkJobFields({ ...all, instance_id: options.instance_id, type });
       if (!job.task_id && isSchedule(job)) refuse('task_id', undefined, 'a schedule needs a name of its own');
-      if (job.task_id && job.same_type_only === undefined) job[typeCheckOf(job)] ??= true;
+      if (job.task_id) job.same_type_only ??= true;
       const named = { ...job, task_id: job.task_id ?? newId(), ...(result && { [resultReader]: result }) } as NewJob;
       if (remove) Object.assign(named, { [generatedRemover]: (sent: JobInput) => remove(sent, own) });
       const delayMs = delayOf(given, job.trigger_time);
@@ -247,11 +247,6 @@ function keyOfStep(type: string, key: unknown, options: object): object {
       `a step of ${type} has no payload to compute its limit_key from; give step() a limit_key, or '' for none`,
     );
   return {};
-}
-
-/** Returns the flag that guards against a task id of another type. A job that asks to replace may mean that. */
-function typeCheckOf(job: { replace_on_exist?: boolean | undefined }): 'warn_other_type' | 'same_type_only' {
-  return job.replace_on_exist ? 'warn_other_type' : 'same_type_only';
 }
 
 function failureHandlerOf(type: string, defaults: Partial<JobInput>): NewFailureHandler {

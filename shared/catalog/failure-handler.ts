@@ -1,4 +1,4 @@
-import type { FailureHandler__Output } from '../grpc/generated/lts/v1/FailureHandler.js';
+import type { FailureHandler, FailureHandler__Output } from '../grpc/generated/lts/v1/FailureHandler.js';
 import { flag, matching, refuse, shortText } from '../job/field-checks.js';
 import { jobFields } from '../job/job-fields.js';
 import { groupCheck } from '../job/job-names.js';
@@ -24,3 +24,14 @@ export const failureHandler: CatalogKind<FailureHandler__Output> = {
       refuse('handler_type', handler, 'give the type of a runner that only handles failures');
   },
 };
+
+/** Refuses `undoes` on a handler for all types, unless the stored handler has it already. */
+export function refuseUndoingAll(handler: FailureHandler, stored: FailureHandler | undefined): void {
+  const undoesAll = (each?: FailureHandler): boolean => each?.type === '*' && each.undoes === true;
+  if (undoesAll(handler) && !undoesAll(stored))
+    refuse(
+      'undoes',
+      true,
+      'a handler for all types never undoes; name the type whose work it undoes, or leave undoes out',
+    );
+}

@@ -35,7 +35,7 @@ export const scheduleChecks = {
   daily_window: message({ from: timeOfDay, to: timeOfDay, weekdays }),
   calendar: message({
     name: entryNameCheck,
-    shift: oneOf(['NEXT', 'PREVIOUS'], 'CALENDAR_SHIFT_'),
+    shift: oneOf(['NEXT', 'PREVIOUS', 'SKIP'], 'CALENDAR_SHIFT_'),
     open_day: whole(-31, 31, ' (-1 is the last open day of the month)'),
   }),
 };

@@ -41,8 +41,8 @@ export interface NewBlockingPolicy {
 export interface NewCalendarUse {
   /** Name of the calendar, which must exist. */
   name: string;
-  /** Moves the times of a closed day to the next open day or the one before. Default: they are left out. */
-  shift?: EnumName<'CALENDAR_SHIFT', 'NEXT' | 'PREVIOUS'>;
+  /** Moves the times of a closed day to the next open day or the one before. SKIP leaves them out, and is the default only without a `data_period`. */
+  shift?: EnumName<'CALENDAR_SHIFT', 'NEXT' | 'PREVIOUS' | 'SKIP'>;
   /** Fires only on this open day of each month: 1 is the first, -1 the last. */
   open_day?: number;
 }

@@ -70,7 +70,8 @@ export const events = {
   'repair.done': 'This tracker found a fault in its own state and repaired it.',
   'client.online': 'A receiver of results is connected.',
   'client.offline': 'A receiver of results has left.',
-  'job.warning': 'A job or a change was accepted with a warning, such as for a setting that has no effect.',
+  'job.warning':
+    'A job or a change was accepted with a warning, such as for a schedule that does not fire within a year.',
   'failstore.stored':
     'Something could not be sent and was stored on this disk. A JobClient warns once per outage, with the cause.',
   'failstore.full':

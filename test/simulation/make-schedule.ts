@@ -63,7 +63,7 @@ export function makeSchedule(
     max_retry_times: atMostOnce ? 0 : random.int(0, 2),
     retry_policy: { law: 'RETRY_LAW_FIXED', delay: random.int(1, 4_000) },
     need_feedback: needFeedback,
-    submit_node_group: submitNodeGroup,
+    submit_node_group: needFeedback ? submitNodeGroup : '',
     replace_on_exist: random.chance(0.5),
     execution_timeout: random.chance(0.15) ? random.int(1_000, 10_000) : 0,
     on_worker_loss: atMostOnce ? 'ON_WORKER_LOSS_FAIL' : 'ON_WORKER_LOSS_REQUEUE',

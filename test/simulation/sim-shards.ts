@@ -11,7 +11,7 @@ export function makeSharding(id: string, hasNodes: boolean): Sharding | undefine
   const random = new Random(Number.parseInt(id.slice(-8), 16) + 2);
   if (!random.chance(0.05)) return undefined;
   const limit = { max_parallel: random.pick([0, 0, 1, 2]) };
-  if (random.chance(0.3)) return { broadcast: true, ...limit };
+  if (random.chance(0.3)) return { broadcast: true, every_index: false, ...limit };
   const count = random.int(0, 4);
   const disabled = count > 1 && random.chance(0.3) ? [0] : [];
   const allocation = hasNodes ? undefined : random.pick([undefined, undefined, 'AVERAGE', 'BALANCED'] as const);

@@ -351,12 +351,14 @@ func (PeriodUnit) EnumDescriptor() ([]byte, []int) {
 type CalendarShift int32
 
 const (
-	// Not set: they are left out.
+	// Not set: as SKIP. A new schedule with a data period must give a shift or an open_day.
 	CalendarShift_CALENDAR_SHIFT_UNSPECIFIED CalendarShift = 0
 	// They move to the next open day.
 	CalendarShift_CALENDAR_SHIFT_NEXT CalendarShift = 1
 	// They move to the open day before.
 	CalendarShift_CALENDAR_SHIFT_PREVIOUS CalendarShift = 2
+	// They are left out, and their data periods get no run. This also goes with an interval.
+	CalendarShift_CALENDAR_SHIFT_SKIP CalendarShift = 3
 )
 
 // Enum value maps for CalendarShift.
@@ -365,11 +367,13 @@ var (
 		0: "CALENDAR_SHIFT_UNSPECIFIED",
 		1: "CALENDAR_SHIFT_NEXT",
 		2: "CALENDAR_SHIFT_PREVIOUS",
+		3: "CALENDAR_SHIFT_SKIP",
 	}
 	CalendarShift_value = map[string]int32{
 		"CALENDAR_SHIFT_UNSPECIFIED": 0,
 		"CALENDAR_SHIFT_NEXT":        1,
 		"CALENDAR_SHIFT_PREVIOUS":    2,
+		"CALENDAR_SHIFT_SKIP":        3,
 	}
 )
 
@@ -1007,9 +1011,9 @@ type Job struct {
 	// `messages.sendOrStart` sets it. Only for a job with a durable runner that is no schedule and no part.
 	PassesMessages *bool `protobuf:"varint,70,opt,name=passes_messages,json=passesMessages,proto3,oneof" json:"passes_messages,omitempty"`
 	// Refuses this submission with INVALID_ARGUMENT if it would replace a job or schedule of another type, or be ignored
-	// as its duplicate. Typed jobs without replace_on_exist set it.
+	// as its duplicate. Typed jobs set it.
 	SameTypeOnly bool `protobuf:"varint,1010,opt,name=same_type_only,json=sameTypeOnly,proto3" json:"same_type_only,omitempty"`
-	// Internal. Warns in the reply where same_type_only would refuse. Typed jobs with replace_on_exist set it.
+	// Internal. Like same_type_only, except for a job from a FailStore or an outbox.
 	WarnOtherType bool `protobuf:"varint,1011,opt,name=warn_other_type,json=warnOtherType,proto3" json:"warn_other_type,omitempty"`
 	// With replace_on_exist: the longest time, in milliseconds, from the first of the submissions that replace each other
 	// to the due time of the job. 0 means no limit. Maximum 366 days.
@@ -2750,8 +2754,7 @@ type Sharding struct {
 	// Shards that do not run, by their index from 0.
 	Disabled []int32 `protobuf:"varint,3,rep,packed,name=disabled,proto3" json:"disabled,omitempty"`
 	// Runs one shard on each worker that may run the job, with its node id as parameter. Of the other fields, only
-	// max_parallel and every_index can be set. Without every_index, a worker that leaves before its shard starts is
-	// skipped. The run fails instead if the placement names that worker with only_nodes, or if the run repeats another one.
+	// max_parallel and every_index can be set.
 	Broadcast bool `protobuf:"varint,4,opt,name=broadcast,proto3" json:"broadcast,omitempty"`
 	// Strategy that assigns shards to workers. The shards of a lost worker move to the others. Unspecified means that the
 	// next free worker runs the next shard.
@@ -2763,9 +2766,11 @@ type Sharding struct {
 	// Without an allocation they mean BALANCED.
 	// Only workers with the tag lts.can:allocation split a job with loads or with CUSTOM.
 	Loads []int32 `protobuf:"varint,7,rep,packed,name=loads,proto3" json:"loads,omitempty"`
-	// Makes a broadcast run every shard: the shard of a worker that has left moves to another worker, with its parameter.
-	// Set it if the runner divides its work by the index and the count of its shard. Only workers with the tag
-	// lts.can:every-index split such a job.
+	// Whether the shard of a worker that has left a broadcast moves to another worker, with its parameter. The tracker
+	// sets it in a new broadcast that does not state it; one with on_worker_loss FAIL must. Only workers with the tag
+	// lts.can:every-index split such a job. False is for work that belongs to one machine: the shard is skipped, or the run
+	// fails if the placement names that worker with only_nodes or the run repeats another one. In a stored job, not set
+	// means false.
 	EveryIndex    *bool `protobuf:"varint,8,opt,name=every_index,json=everyIndex,proto3,oneof" json:"every_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3941,11 +3946,12 @@ const file_ltspb_job_proto_rawDesc = "" +
 	"\x10PERIOD_UNIT_HOUR\x10\x01\x12\x13\n" +
 	"\x0fPERIOD_UNIT_DAY\x10\x02\x12\x14\n" +
 	"\x10PERIOD_UNIT_WEEK\x10\x03\x12\x15\n" +
-	"\x11PERIOD_UNIT_MONTH\x10\x04*e\n" +
+	"\x11PERIOD_UNIT_MONTH\x10\x04*~\n" +
 	"\rCalendarShift\x12\x1e\n" +
 	"\x1aCALENDAR_SHIFT_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13CALENDAR_SHIFT_NEXT\x10\x01\x12\x1b\n" +
-	"\x17CALENDAR_SHIFT_PREVIOUS\x10\x02*\x89\x01\n" +
+	"\x17CALENDAR_SHIFT_PREVIOUS\x10\x02\x12\x17\n" +
+	"\x13CALENDAR_SHIFT_SKIP\x10\x03*\x89\x01\n" +
 	"\vCronDialect\x12\x1c\n" +
 	"\x18CRON_DIALECT_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11CRON_DIALECT_AUTO\x10\x01\x12\x15\n" +

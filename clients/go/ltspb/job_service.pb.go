@@ -831,7 +831,7 @@ type SubmitJobsRequest struct {
 	// instance only if its own instance_id is newer.
 	FromFailStore bool `protobuf:"varint,2,opt,name=from_fail_store,json=fromFailStore,proto3" json:"from_fail_store,omitempty"`
 	// True if the caller keeps the jobs itself until a tracker has them. A gateway then replies REJECTED with may_repeat
-	// in place of STORED_LOCALLY.
+	// in place of STORED_LOCALLY. Such jobs count as stored, so settings without an effect do not refuse them.
 	NoFailStore   bool `protobuf:"varint,3,opt,name=no_fail_store,json=noFailStore,proto3" json:"no_fail_store,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1089,7 +1089,7 @@ type CancelJobRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Id of the instance.
 	InstanceId string `protobuf:"bytes,1,opt,name=instance_id,json=instanceId,proto3" json:"instance_id,omitempty"`
-	// Task to cancel if instance_id is empty: both its waiting and its running instances.
+	// Task to cancel if instance_id is empty: both its waiting and its running instances. A schedule is refused.
 	TaskId string `protobuf:"bytes,2,opt,name=task_id,json=taskId,proto3" json:"task_id,omitempty"`
 	// Group of the job. Required without instance_id.
 	NodeGroup string `protobuf:"bytes,3,opt,name=node_group,json=nodeGroup,proto3" json:"node_group,omitempty"`
@@ -1188,8 +1188,7 @@ type CancelJobResponse struct {
 	// True if there were too many instances to end before this reply. The others end soon after it, and none of them
 	// starts.
 	More bool `protobuf:"varint,4,opt,name=more,proto3" json:"more,omitempty"`
-	// Id of the schedule that this cancel ended, if the task was a schedule. It does not fire again. instance_ids
-	// contains this id too.
+	// Always empty, because a cancel ends no schedule.
 	ScheduleId    string `protobuf:"bytes,5,opt,name=schedule_id,json=scheduleId,proto3" json:"schedule_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

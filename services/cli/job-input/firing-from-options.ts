@@ -27,7 +27,11 @@ const overlaps = {
   second: 'DST_OVERLAP_POLICY_SECOND',
   both: 'DST_OVERLAP_POLICY_BOTH',
 } as const;
-const shifts = { next: 'CALENDAR_SHIFT_NEXT', previous: 'CALENDAR_SHIFT_PREVIOUS' } as const;
+const shifts = {
+  next: 'CALENDAR_SHIFT_NEXT',
+  previous: 'CALENDAR_SHIFT_PREVIOUS',
+  skip: 'CALENDAR_SHIFT_SKIP',
+} as const;
 const misfires = {
   skip: 'MISFIRE_ACTION_SKIP',
   'fire-once': 'MISFIRE_ACTION_FIRE_ONCE',

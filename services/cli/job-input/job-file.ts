@@ -10,13 +10,14 @@ const maxProblems = 20;
 const maxBatchJobs = 1_000;
 const maxBatchBytes = 3 * 1024 * 1024;
 
+/** Form of a number that a spreadsheet has rounded, such as 4.91511E+12. */
+const roundedForm = /^\d[.,]\d+E\+\d\d$/;
+
 /** Summary of a job file, made before any job is sent. */
 export interface CheckedFile {
   count: number;
   /** The first job that is a schedule. */
   schedule: Job | undefined;
-  /** The first task id that looks like a rounded number, such as 4.91511E+12. */
-  rounded?: string;
 }
 
 /** Validates a file of jobs. Throws UsageError with the numbers of up to 20 bad lines. */
@@ -29,7 +30,10 @@ export async function checkFile(path: string): Promise<CheckedFile> {
     try {
       const job = jobFromRecord(record);
       if (isSchedule(job)) checked.schedule ??= job;
-      if (job.task_id && /^\d[.,]\d+E\+\d\d$/.test(job.task_id)) checked.rounded ??= job.task_id;
+      if (job.task_id && roundedForm.test(job.task_id))
+        throw new UsageError(
+          `${record.place}: the task id ${job.task_id} is a number that a spreadsheet has rounded, so different jobs would count as duplicates; format the column as text`,
+        );
     } catch (error) {
       if (!(error instanceof UsageError) || error instanceof WrongFileError) throw error;
       if (problems.length < maxProblems) problems.push(error.message);

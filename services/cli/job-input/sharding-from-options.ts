@@ -12,7 +12,7 @@ export function shardingFromOptions(options: ShardingOptions): Sharding | undefi
   const { shards, broadcast, maxParallel } = options;
   const sharding = givenSharding(options);
   if (sharding === undefined || shards !== undefined || broadcast === true) return sharding;
-  if (sharding.every_index) throw new UsageError('--every-index needs --broadcast');
+  if (sharding.every_index !== undefined) throw new UsageError('--every-index and --no-every-index need --broadcast');
   if (maxParallel !== undefined) throw new UsageError('--max-parallel needs --shards or --broadcast');
   throw new UsageError('--loads, --disabled-shards and --allocation need --shards, with all shards of the job');
 }
@@ -24,7 +24,7 @@ export function givenSharding(options: ShardingOptions): Sharding | undefined {
     throw new UsageError('give --broadcast or --shards, not both: with --broadcast, each worker has one shard');
   const members = definedFields({
     broadcast: broadcast || undefined,
-    every_index: everyIndex || undefined,
+    every_index: everyIndex,
     max_parallel: maxParallel,
     loads,
     disabled: disabledShards,

@@ -1,5 +1,16 @@
 import { builtInOptions } from './built-in-options.js';
-import { bool, choice, decimal, duration, int, list, path, text, verbatim } from '../../../shared/config/kinds.js';
+import {
+  bool,
+  choice,
+  decimal,
+  duration,
+  int,
+  list,
+  negatable,
+  path,
+  text,
+  verbatim,
+} from '../../../shared/config/kinds.js';
 import { resourceList } from '../../../shared/job/resources-setting.js';
 import { group, limitKeyText, requestId, taskId } from '../options/common-options.js';
 
@@ -16,8 +27,9 @@ export const calendarOptions = {
     description: 'Calendar with the holidays and other closed times to skip. Needs --zone.',
   },
   shift: {
-    schema: choice(['next', 'previous']),
-    description: 'Moves the times of --cron from a closed day to the next open day, or to the one before.',
+    schema: choice(['next', 'previous', 'skip']),
+    description:
+      'Moves the times of --cron from a closed day to the next open day, or to the one before, or skips them.',
   },
   openDay: {
     schema: int({ min: -31, max: 31 }),
@@ -192,9 +204,9 @@ export const shardingOptions = {
     description: 'Runs the job once on every worker that may run it. The parameter of each shard is the node id.',
   },
   everyIndex: {
-    schema: bool(),
+    schema: negatable(),
     description:
-      'With --broadcast: moves the shard of a worker that has left to another worker, so that every index runs.',
+      'With --broadcast: the shard of a worker that has left moves to another (the default). Turn it off for work that belongs to one machine.',
   },
 } as const;
 

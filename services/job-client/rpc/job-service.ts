@@ -42,8 +42,8 @@ export function jobService(
     jobs.forEach((bytes, index) => {
       try {
         const read = fromBytes(bytes, list, index, late);
-        if (ofWorker) return void ofWorker.push(read);
-        const job = noFailStore ? { ...read, noFailStore } : read;
+        const job = noFailStore ? { ...read, noFailStore, isKept: noFailStore } : read;
+        if (ofWorker) return void ofWorker.push(job);
         deps.submitter.submit(job);
         submitted.push(job);
       } catch (error) {

@@ -78,10 +78,10 @@ export async function applyDefinitions(
     failure_handlers: handlers = [],
     ...declared
   } = checked;
-  // A typed job has turned its delay into a time. Releases up to 0.24.0 have accepted that.
+  // A typed job has turned its delay into a time.
   for (const job of given.jobs)
     if (delayOf(job, job.trigger_time) !== undefined)
-      deps.warn?.(`${job.task_id}: delay moves the schedule at each apply; give start_time`);
+      refuse('task_id', job.task_id, 'its delay would move the schedule at each apply; give start_time');
   const target: DefinitionTarget = { namespace, call: (name, request) => callOwner(deps, name, request, timeoutMs) };
   const applied = await applyOwned(target, { ...declared, handlers, isDryRun, prunes, force, keepsEdits });
   // Applications apply at their start, and rarely read the result.

@@ -10,7 +10,6 @@ import type { Schedule__Output } from '../../../shared/grpc/generated/lts/v1/Sch
 import type { SuspendScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/SuspendScheduleResponse.js';
 import type { TriggerScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/TriggerScheduleResponse.js';
 import type { RequestOf, ResponseOf, UnaryName } from '../../../shared/grpc/methods.js';
-import { voidSettings } from '../../../shared/job/warnings/void-settings.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { newId } from '../../../shared/ids.js';
 import { checkDeclaredJobs, refuseDelay } from '../../../shared/definitions/checks.js';
@@ -178,7 +177,7 @@ export class Schedules {
     };
     const { schedule, warnings } = await this.#call('ScheduleService/UpdateSchedule', request);
     if (schedule === null) throw new LtsError('INTERNAL', `the answer for ${task_id} holds no schedule`);
-    for (const warning of [...voidSettings(schedule.job ?? {}), ...warnings]) this.#deps.warn?.(warning);
+    for (const warning of warnings) this.#deps.warn?.(warning);
     return schedule;
   }
 
@@ -200,8 +199,8 @@ export class Schedules {
   }
 
   /**
-   * Deletes the schedule. Waiting runs are cancelled; active ones continue and are not retried. To stop them too, use
-   * `cancel` by task.
+   * Deletes the schedule. Waiting runs are cancelled; active ones continue and are not retried. To stop them too, call
+   * `cancel` by task afterwards.
    */
   async delete(name: ScheduleName): Promise<DeleteScheduleResponse__Output> {
     const request = checkScheduleName(name);

@@ -29,6 +29,8 @@ export interface PendingJob {
   readonly late: boolean;
   /** Whether the caller keeps the job itself, so that it must not go into a FailStore. */
   readonly noFailStore?: true;
+  /** Whether the caller has stored the job itself, as in an outbox. */
+  readonly isKept?: true;
   /** Set once a try has ended with an unknown outcome, and never cleared. */
   mayBeStored?: true;
   /** Whether the last answer was OLDER_TRACKER, which blocks no other job of the group. */

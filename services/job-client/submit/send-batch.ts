@@ -41,7 +41,7 @@ export function rejected(job: PendingJob, error: LtsError): SubmitResult__Output
 
 /**
  * Sends a batch, split by owner, until each job has its answer or the timeout passes. Follows NOT_OWNER and tries other
- * trackers, always with the same ids. Either all or none of the jobs are `late`. A refusal is an answer; only transient
+ * trackers, always with the same ids. Either all or none of the jobs are `late`, or `isKept`. A refusal is an answer; only transient
  * errors are retried.
  */
 export async function sendBatch(deps: CallDeps, jobs: PendingJob[], timeoutMs: number): Promise<Unsent> {
@@ -112,8 +112,8 @@ async function submitJobs(
   jobs: PendingJob[],
   limitMs: number,
 ): Promise<SubmitJobsResponse__Output> {
-  const { late = false, noFailStore = false } = jobs[0] ?? {};
-  const request = { jobs: jobs.map((job) => job.bytes), from_fail_store: late, no_fail_store: noFailStore };
+  const { late = false, isKept = false } = jobs[0] ?? {};
+  const request = { jobs: jobs.map((job) => job.bytes), from_fail_store: late, no_fail_store: isKept };
   const clients = deps.clients.at(address);
   const call =
     deps.submitAs && ({ name: 'JobService/SubmitJobs', request, hasRawJobs: true, metadata: deps.submitAs } as const);

@@ -139,7 +139,7 @@ export class Submitter {
   }
 
   #batcherOf(job: PendingJob): Batcher {
-    const name = `${job.late ? 'late ' : ''}${this.#deps.router.ownerOf(job.nodeGroup) ?? ''}`;
+    const name = `${job.late ? 'late ' : ''}${job.isKept ? 'kept ' : ''}${this.#deps.router.ownerOf(job.nodeGroup) ?? ''}`;
     const known = this.#batchers.get(name);
     if (known !== undefined) return known;
     for (const [other, idle] of this.#batchers) if (idle.isIdle) this.#batchers.delete(other);

@@ -95,7 +95,7 @@ async function sendRound(deps: SendDeps, round: readonly Outgoing[]): Promise<An
   const jobs = round.map(({ row, bytes }, index): PendingJob => {
     const { node_group: nodeGroup, task_id: taskId, instance_id: instanceId } = row;
     // Not `late`: that would order replacements by the clocks in the ids, and not by `seq`.
-    return { bytes, nodeGroup, taskId, instanceId, sink, index, late: false, noFailStore: true };
+    return { bytes, nodeGroup, taskId, instanceId, sink, index, late: false, noFailStore: true, isKept: true };
   });
   await sendPermitted(deps, jobs);
   const results = await sink.all();

@@ -13,7 +13,13 @@ import { JobAdmission, type JobAdmissionDeps } from './job-admission.js';
 import { PartAdmission, type PartAdmissionDeps } from './part-admission.js';
 import { KnownResults } from '../rerun/history/known-result.js';
 import { ScheduleAdmission, type ScheduleAdmissionDeps } from './schedule-admission.js';
-import { readSubmission, type Submission, type SubmissionCheckDeps, SubmissionChecks } from './submission.js';
+import {
+  type KeptBy,
+  readSubmission,
+  type Submission,
+  type SubmissionCheckDeps,
+  SubmissionChecks,
+} from './submission.js';
 
 /** Maximum number and size of the transitions that may wait for a commit before callers are asked to back off. */
 const maxPipelineDepth = 50_000;
@@ -59,7 +65,7 @@ export class Admission {
   }
 
   /** Returns one result for each job, in their order. Throws only the errors of the whole batch. */
-  submit(jobs: readonly Buffer[], fromFailStore: boolean): Promise<SubmitResult[]> {
+  submit(jobs: readonly Buffer[], fromFailStore: boolean, keptBy?: KeptBy): Promise<SubmitResult[]> {
     const { ownership, pipeline, clock } = this.#deps;
     if (jobs.length === 0 || jobs.length > batchJobs)
       throw invalidField('jobs', `jobs has ${jobs.length} entries; send 1 to ${batchJobs}`);
@@ -77,7 +83,7 @@ export class Admission {
         resolve(results);
       };
       pipeline.endBundles();
-      jobs.forEach((bytes, index) => this.#admit(bytes, fromFailStore, (result) => reply(index, result)));
+      jobs.forEach((bytes, index) => this.#admit(bytes, fromFailStore, keptBy, (result) => reply(index, result)));
     });
   }
 
@@ -107,12 +113,12 @@ export class Admission {
     return this.#parts.waitsAdmitted();
   }
 
-  #admit(bytes: Buffer, fromFailStore: boolean, reply: Reply, firstSentAt?: number): void {
+  #admit(bytes: Buffer, fromFailStore: boolean, keptBy: KeptBy | undefined, reply: Reply, firstSentAt?: number): void {
     let submission: Submission | undefined;
     // A refusal names the id of the job, as far as it is known by then.
     let id = '';
     try {
-      submission = readSubmission(bytes, fromFailStore);
+      submission = readSubmission(bytes, fromFailStore, keptBy);
       id = submission.job.instance_id;
       const checked = this.#checks.check(submission, firstSentAt);
       id = checked.id;
@@ -141,7 +147,7 @@ export class Admission {
     try {
       const firstSentAt = await firstSubmitTime(this.#deps.store, job);
       if (firstSentAt === undefined) reply(refusal(job.instance_id, toLtsError(tooOld)));
-      else this.#admit(bytes, fromFailStore, reply, firstSentAt);
+      else this.#admit(bytes, fromFailStore, 'scheduler', reply, firstSentAt);
     } catch (error) {
       reply(refusal(job.instance_id, toLtsError(error)));
     }

@@ -2,7 +2,7 @@ import { toLtsError } from '../../../shared/errors/lts-error.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import { readJob } from '../../../shared/job/read-job.js';
 import { waitMsOf } from '../../../shared/job/wait.js';
-import { voidSettings } from '../../../shared/job/warnings/void-settings.js';
+import { mistakesOf, refuseMistakes } from '../../../shared/job/new-input/mistakes.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { Ownership } from '../lead/ownership.js';
 import type { Backlog } from '../queue/backlog.js';
@@ -10,20 +10,19 @@ import type { GroupQueue, OwnedGroups } from '../queue/owned-groups.js';
 import type { WithStatus } from '../store/status-store.js';
 import type { Admit } from '../store/transitions.js';
 import type { AdmitWriter } from './admit-writer.js';
-import { refusal, type Reply, withWarnings } from './answers.js';
+import { refusal, type Reply } from './answers.js';
 import type { IdCheck } from './check-id.js';
 import type { KnownResults } from '../rerun/history/known-result.js';
 import { takeOver } from '../rerun/history/take-over.js';
 import { SmallKeys } from './small-keys.js';
-import type { CheckedSubmission } from './submission.js';
+import { type CheckedSubmission, withDefaults } from './submission.js';
 import { countLateArrival, toAdmit } from './to-admit.js';
-import { withTypeWarning } from './type-warning.js';
 
 export interface JobAdmissionDeps {
   groups: OwnedGroups;
   ownership: Ownership;
   backlog: Backlog;
-  store: WithStatus<'findInstance' | 'findSchedule' | 'findKeys'>;
+  store: WithStatus<'findInstance' | 'findKeys'>;
   checkId: IdCheck;
   clock: Clock;
 }
@@ -42,15 +41,30 @@ export class JobAdmission {
     this.#smallKeys = new SmallKeys(deps.store);
   }
 
-  admit({ job, bytes, fromFailStore, id, partition, now }: CheckedSubmission, reply: Reply): void {
-    const { groups, backlog, store } = this.#deps;
+  admit(submission: CheckedSubmission, reply: Reply): void {
+    if (submission.isNew && mistakesOf(submission.job).length > 0) void this.#refuseUnlessResent(submission, reply);
+    else this.#admit(withDefaults(submission), reply);
+  }
+
+  /** A job with mistakes may be stored already, and its caller must not take it for refused. */
+  async #refuseUnlessResent(submission: CheckedSubmission, reply: Reply): Promise<void> {
+    const { job, id } = submission;
+    try {
+      if ((await this.#deps.store.status.findInstance({ id })) === undefined) refuseMistakes(job);
+      this.#admit({ ...submission, partition: this.#deps.ownership.require(job.node_group) }, reply);
+    } catch (error) {
+      reply(refusal(job.instance_id, toLtsError(error)));
+    }
+  }
+
+  #admit({ job, bytes, fromFailStore, isNew, id, partition, now }: CheckedSubmission, reply: Reply): void {
+    const { groups, backlog } = this.#deps;
     const admit = toAdmit(job, id, bytes, partition, now, fromFailStore);
     countLateArrival(admit, job.trigger_time);
-    const warned = withWarnings(voidSettings(job), reply);
-    const answer = job.warn_other_type ? withTypeWarning(store, admit, warned) : warned;
+    if (isNew && job.warn_other_type) admit.sameTypeOnly = true;
     const group = groups.group(job.node_group, partition);
-    if (backlog.room(group) > 0) this.#write(group, job, admit, answer);
-    else void this.#admitToFullBacklog(group, job, admit, answer);
+    if (backlog.room(group) > 0) this.#write(group, job, admit, reply);
+    else void this.#admitToFullBacklog(group, job, admit, reply);
   }
 
   /** See `Admission.rerun`. Throws LtsError. */

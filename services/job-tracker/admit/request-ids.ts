@@ -30,6 +30,7 @@ import {
   renamedFields,
 } from './hashed-tasks.js';
 import { contentHashOf, requestKeyOf } from './request-key.js';
+import type { KeptBy } from './submission.js';
 
 export interface RequestIdDeps {
   admission: Pick<Admission, 'submit'>;
@@ -59,11 +60,11 @@ export class RequestIds {
   }
 
   /** Like `Admission.submit`. */
-  submit(jobs: readonly Buffer[], isLate: boolean): Promise<SubmitResult[]> {
+  submit(jobs: readonly Buffer[], isLate: boolean, keptBy?: KeptBy): Promise<SubmitResult[]> {
     const { admission, ownership } = this.#deps;
     const isPlain = this.#turns.size === 0 && !jobs.some((job) => hasRequestId(job) || mayNameHashedTask(job));
     if (isPlain || !ownership.serving || jobs.length === 0 || jobs.length > batchJobs)
-      return admission.submit(jobs, isLate);
+      return admission.submit(jobs, isLate, keptBy);
     const sent = jobs.map((bytes) => read(bytes, isLate));
     const groups = new Set(sent.flatMap(({ job }) => job?.node_group ?? []));
     const keys = new Set(
@@ -71,7 +72,7 @@ export class RequestIds {
     );
     const lookedUp = after(this.#replies, keys).then(() => Promise.all([this.#answerStored(sent), this.#rename(sent)]));
     const turn = Promise.allSettled([after(this.#turns, groups), lookedUp]).then(() => lookedUp);
-    const replies = turn.then(() => this.#admit(sent, isLate));
+    const replies = turn.then(() => this.#admit(sent, isLate, keptBy));
     hold(this.#turns, groups, turn);
     hold(this.#replies, keys, replies);
     return replies;
@@ -97,11 +98,11 @@ export class RequestIds {
     );
   }
 
-  async #admit(sent: readonly SentJob[], isLate: boolean): Promise<SubmitResult[]> {
+  async #admit(sent: readonly SentJob[], isLate: boolean, keptBy: KeptBy | undefined): Promise<SubmitResult[]> {
     const firsts = new Map(sent.toReversed().map((each) => [each.key, each]));
     const fresh = sent.filter((each) => !each.result && (each.key === undefined || firsts.get(each.key) === each));
     const jobs = fresh.map(({ bytes }) => bytes);
-    const results = jobs.length === 0 ? [] : await this.#deps.admission.submit(jobs, isLate);
+    const results = jobs.length === 0 ? [] : await this.#deps.admission.submit(jobs, isLate, keptBy);
     fresh.forEach((each, index) => (each.result = results[index]));
     const open = sent.filter(({ key, result }) => key && (!result || result.reason === 'INVALID_ARGUMENT'));
     await this.#answerStored(open).catch((error: unknown) => {

@@ -1,5 +1,6 @@
 import { toLtsError } from '../../../shared/errors/lts-error.js';
-import { voidSettings } from '../../../shared/job/warnings/void-settings.js';
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
+import { mistakesOf, refuseMistakes } from '../../../shared/job/new-input/mistakes.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
 import type { Calendars } from '../schedule/calendars.js';
@@ -9,7 +10,7 @@ import { checkCalendar } from './check-calendar.js';
 import type { Enrollment } from './enrollment.js';
 import { refuseCircle } from './follower-circle.js';
 import type { HeldAdmits } from './held-admits.js';
-import type { CheckedSubmission, SubmissionChecks } from './submission.js';
+import { type CheckedSubmission, lacksDefaults, type SubmissionChecks, withDefaults } from './submission.js';
 import { toAdmit } from './to-admit.js';
 import { TypedSchedules } from './typed-schedules.js';
 
@@ -38,15 +39,19 @@ export class ScheduleAdmission {
   admit(submission: CheckedSubmission, reply: Reply): void {
     const { job } = submission;
     const needsReads = job.followers.length > 0 || job.calendar !== null || job.cron_expression.includes(';');
-    if (needsReads) void this.#enrollAfterReads(submission, reply);
+    if (needsReads || dependsOnStored(submission)) void this.#enrollAfterReads(submission, reply);
     else this.#enroll(submission, reply);
   }
 
-  /** Checks the followers and the times of a schedule against what the store has. */
-  async #enrollAfterReads(submission: CheckedSubmission, reply: Reply): Promise<void> {
+  /** Checks the settings, the followers and the times of a schedule against what the store has. */
+  async #enrollAfterReads(given: CheckedSubmission, reply: Reply): Promise<void> {
     const { store, calendars, clock } = this.#deps;
-    const { job } = submission;
+    const { job } = given;
     try {
+      const row = dependsOnStored(given) ? await store.status.findSchedule(job.node_group, job.task_id) : undefined;
+      const stored = row?.job && decodeJob(row.job);
+      if (given.isNew) refuseMistakes(job, stored);
+      const submission = withDefaults(given, stored);
       if (job.followers.length > 0) await refuseCircle(store, job);
       const warning = await checkCalendar(calendars, job, clock.now());
       this.#enroll(this.#checks.check(submission), withWarnings(warning ? [warning] : [], reply));
@@ -55,14 +60,19 @@ export class ScheduleAdmission {
     }
   }
 
-  #enroll({ job, bytes, fromFailStore, id, partition, now }: CheckedSubmission, reply: Reply): void {
+  #enroll({ job, bytes, fromFailStore, isNew, id, partition, now }: CheckedSubmission, reply: Reply): void {
     const { groups, enrollment } = this.#deps;
     const admit = toAdmit(job, id, bytes, partition, now, fromFailStore);
-    const answer = withWarnings(voidSettings(job), reply);
+    if (isNew && job.warn_other_type) admit.sameTypeOnly = true;
     // Jobs that were submitted earlier may have the same task id, so they are stored first.
     this.#held.releaseGroup(groups.groups.get(job.node_group));
     const enroll = (done: Reply): void => enrollment.enroll(job, admit, done);
-    if (job.same_type_only || job.warn_other_type) void this.#typed.enroll(admit, enroll).then(answer);
-    else enroll(answer);
+    if (admit.sameTypeOnly) void this.#typed.enroll(admit, enroll).then(reply);
+    else enroll(reply);
   }
+}
+
+/** Whether a schedule has settings that pass unchanged only if the stored schedule of its task has them too. */
+function dependsOnStored(submission: CheckedSubmission): boolean {
+  return lacksDefaults(submission) || (submission.isNew && mistakesOf(submission.job).length > 0);
 }

@@ -3,13 +3,12 @@ import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitR
 import { typeClash } from '../store/common/type-clash.js';
 import type { WithStatus } from '../store/status-store.js';
 import type { Admit } from '../store/transitions.js';
-import { refusal, toResult, withWarnings } from './answers.js';
-import { typeWarnings } from './type-warning.js';
+import { refusal, toResult } from './answers.js';
 
 type Store = WithStatus<'findInstance' | 'findSchedule'>;
 type Enroll = (settle: (result: SubmitResult) => void) => void;
 
-/** Checks `same_type_only` and `warn_other_type` for schedules, one submit of a task after the other. */
+/** Checks `same_type_only` for schedules, one submit of a task after the other. */
 export class TypedSchedules {
   readonly #store: Store;
   /** The last answer by group and task, until it is given. */
@@ -36,7 +35,7 @@ export class TypedSchedules {
     const other =
       (await status.findSchedule(nodeGroup, taskId)) ??
       (await status.findInstance({ nodeGroup, taskId }).then((run) => (run?.endedAt === 0 ? run : undefined)));
-    if (admit.sameTypeOnly && other && other.type !== admit.type) return toResult(admit.id, typeClash(admit, other));
-    return new Promise((resolve) => enroll(withWarnings(typeWarnings(admit, other), resolve)));
+    if (other && other.type !== admit.type) return toResult(admit.id, typeClash(admit, other));
+    return new Promise(enroll);
   }
 }

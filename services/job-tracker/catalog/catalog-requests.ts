@@ -7,6 +7,7 @@ import {
   withSecretsHidden,
   withSecretsKept,
 } from '../../../shared/catalog/entries.js';
+import { refuseUndoingAll } from '../../../shared/catalog/failure-handler.js';
 import { entryNameCheck } from '../../../shared/catalog/field-checks.js';
 import { catalogKinds, groupsOfEntry, kindNamed, type NamedKind } from '../../../shared/catalog/kinds.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
@@ -96,6 +97,7 @@ export class CatalogRequests {
     requireRevision(kind, name, before, request.expected_revision);
     const scoped = kind.name === 'calendar' ? { ...withStoredScope(name, checked, before?.value) } : checked;
     const value = checkedEntry(kind, name, withSecretsKept(kind, scoped, before?.value));
+    if (kind.name === 'handler') refuseUndoingAll(value, before?.value);
     await this.#requireBorders(kind, { name, value }, before?.value, rights);
     const changes = {
       created: before === undefined,

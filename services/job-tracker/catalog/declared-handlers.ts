@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { changedFields } from '../../../shared/catalog/entries.js';
+import { refuseUndoingAll } from '../../../shared/catalog/failure-handler.js';
 import { kindNamed } from '../../../shared/catalog/kinds.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { FailureHandler__Output } from '../../../shared/grpc/generated/lts/v1/FailureHandler.js';
@@ -46,6 +47,7 @@ export function handlerSteps(
         'NOT_CHANGEABLE',
         `the failure handler of ${value.type} in group ${nodeGroup} belongs to ${other}`,
       );
+    refuseUndoingAll(value, before?.value);
     types.add(value.type);
     const fields = before
       ? [...(other === '' ? ['owner'] : []), ...changedFields({ ...before.value }, { ...value })]

@@ -7,7 +7,8 @@ import type { ReceivedOf } from '../../../shared/grpc/methods.js';
 import { withoutSecrets } from '../../../shared/job/built-in-jobs.js';
 import { refuseSchedulerFields } from '../../../shared/job/check-job.js';
 import type { Values } from '../../../shared/job/field-checks.js';
-import { voidSettings } from '../../../shared/job/warnings/void-settings.js';
+import { withEveryIndex } from '../../../shared/job/new-input/every-index.js';
+import { refuseMistakes } from '../../../shared/job/new-input/mistakes.js';
 import { readJob } from '../../../shared/job/read-job.js';
 import { hasTimeLeft } from '../../../shared/schedule/schedule-plan.js';
 import type { Clock } from '../../../shared/time/clock.js';
@@ -118,7 +119,8 @@ export class DeclaredSchedules {
     const merged = stored && this.#keepsEdits ? this.#withEdits(job, stored) : job;
     const step = await this.#stepTo(merged ?? job, job, stored, row?.state === 'SUSPENDED');
     if (merged === undefined) step.change.warnings.push(editsConflict);
-    else if (merged !== job) step.change.kept_fields = differingFields(this.#compared(merged), this.#compared(job));
+    else if (merged !== job)
+      step.change.kept_fields = differingFields(this.#compared(merged, stored), this.#compared(job, stored));
     return step;
   }
 
@@ -130,7 +132,8 @@ export class DeclaredSchedules {
   }
 
   /** A dry run must not confirm the guess of a hidden value. */
-  #compared(job: Job__Output): Values {
+  #compared(given: Job__Output, stored: Job__Output | undefined): Values {
+    const job = withEveryIndex(given, stored);
     return definitionOf(this.#request.dry_run ? withoutSecrets(job) : job);
   }
 
@@ -146,8 +149,8 @@ export class DeclaredSchedules {
     const knownFields = this.#fieldHashes.get(task);
     const hash = hashOf(declared);
     const fieldHashes = fieldHashesOf(declared);
-    const before = stored ? this.#compared(stored) : {};
-    const after = this.#compared(job);
+    const before = stored ? this.#compared(stored, stored) : {};
+    const after = this.#compared(job, stored);
     const changed = differingFields(before, after);
     if (job !== declared && changed.length > 0) this.#checkStart?.(job);
     const markApplied = (): void => {
@@ -162,7 +165,7 @@ export class DeclaredSchedules {
     this.#fieldHashes.set(task, pendingHashes(knownFields ?? {}, fieldHashes));
     if (isOver) return stored ? this.#deleteStep(stored, hash) : this.#step(task, 'ENDED', [noTimeLeft]);
     if (!stored && this.#request.dry_run) await refuseSingleJob(this.#deps.store, job);
-    const { change } = this.#step(task, stored ? 'CHANGED' : 'CREATED', await this.#check(job));
+    const { change } = this.#step(task, stored ? 'CHANGED' : 'CREATED', await this.#check(job, stored));
     if (stored) change.changed_fields = [...(known === undefined ? ['owner'] : []), ...changed];
     this.#hashes.set(task, '');
     const run: Step['run'] = async () => {
@@ -182,15 +185,20 @@ export class DeclaredSchedules {
     return { change, run };
   }
 
-  /** Returns the warnings about a job that will be written. Throws NOT_FOUND for its calendar. */
-  async #check(job: Job__Output): Promise<string[]> {
+  /** Returns the warnings about a job that will be written. Throws INVALID_ARGUMENT, and NOT_FOUND for its calendar. */
+  async #check(job: Job__Output, stored: Job__Output | undefined): Promise<string[]> {
+    try {
+      refuseMistakes(job, stored);
+    } catch (error) {
+      throw new LtsError('INVALID_ARGUMENT', `schedule ${job.task_id}: ${toLtsError(error).message}`);
+    }
     const { calendars, clock } = this.#deps;
     const warning = await checkCalendar(calendars, job, clock.now()).catch((error: unknown) => {
       // The same file may create the calendar.
       if (this.#request.dry_run && toLtsError(error).reason === 'NOT_FOUND') return toLtsError(error).message;
       throw error;
     });
-    return [warning ?? [], voidSettings(job)].flat();
+    return warning === undefined ? [] : [warning];
   }
 
   async #dropStep(task: string): Promise<Step[]> {

@@ -222,6 +222,7 @@ export class FailureHandlers {
     const [result = {}] = await admission.submit(
       [encodeJob({ ...name, ...content, limit_key, max_retry_times, retry_policy })],
       false,
+      'scheduler',
     );
     const error = errorOf(result, ` (the failure handler of run ${run.id})`);
     if (error === undefined) return true;

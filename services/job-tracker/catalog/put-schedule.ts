@@ -3,7 +3,7 @@ import { LtsError } from '../../../shared/errors/lts-error.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { ReplyOf } from '../../../shared/grpc/methods.js';
-import { voidSettings } from '../../../shared/job/warnings/void-settings.js';
+import { withEveryIndex } from '../../../shared/job/new-input/every-index.js';
 import { type RecordedChange, scheduleOwners } from './applied.js';
 import type { DeclaredScheduleDeps } from './declared-schedules.js';
 import { createSchedule, definitionOf, differingFields, pickFields, updateSchedule } from './schedule-writes.js';
@@ -41,16 +41,14 @@ export async function putSchedule(
       `task ${task} of group ${nodeGroup} is a schedule of type ${stored.type}, not ${job.type}; use another task_id, or same_type_only: false to change its type`,
     );
   const before = stored ? definitionOf(stored) : {};
-  const after = definitionOf(job);
+  const after = definitionOf(withEveryIndex(job, stored));
   const changed = differingFields(before, after);
   const ignored = job.suspended && row?.state === 'ACTIVE' ? [staysActive] : [];
   if (changed.length === 0) return { outcome: 'DEFINITION_OUTCOME_UNCHANGED', warnings: ignored };
 
   const write = { job, id: deps.newId(deps.clock.now()), requireSameEpoch };
   const updateWarnings = stored && (await updateSchedule(deps, write, changed));
-  const warnings = updateWarnings
-    ? [...voidSettings(job), ...updateWarnings, ...ignored]
-    : await createSchedule(deps, write);
+  const warnings = updateWarnings ? [...updateWarnings, ...ignored] : await createSchedule(deps, write);
   const outcome = updateWarnings ? 'DEFINITION_OUTCOME_CHANGED' : 'DEFINITION_OUTCOME_CREATED';
   const fields = updateWarnings ? changed : [];
   await record({

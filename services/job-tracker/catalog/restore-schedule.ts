@@ -19,7 +19,7 @@ export async function restoreSchedule(
   if ('schedule' in found) return { changed: false };
   const job = { ...decodeJob(found.job), ...newSubmission };
   name.checkStart?.(job);
-  const warnings = await createSchedule(deps, { job, id: deps.newId(deps.clock.now()), requireSameEpoch });
+  const warnings = await createSchedule(deps, { job, id: deps.newId(deps.clock.now()), requireSameEpoch }, 'scheduler');
   return { changed: true, warnings: [...restartWarnings(job), ...warnings] };
 }
 

@@ -8,6 +8,7 @@ import type { Values } from '../../../shared/job/field-checks.js';
 import { givenFields } from '../../../shared/job/given-fields.js';
 import { changeableFields, jobFieldNamed } from '../../../shared/job/job-fields.js';
 import type { Admission } from '../admit/admission.js';
+import type { KeptBy } from '../admit/submission.js';
 import type { ScheduleControl } from '../manage/schedules/schedule-control.js';
 import type { WithStatus } from '../store/status-store.js';
 
@@ -42,10 +43,14 @@ export function pickFields(values: Values, names: readonly string[]): Values {
 }
 
 /** Returns the warnings of the submit. Throws NOT_CHANGEABLE if the task is in use, and the errors of a submit. */
-export async function createSchedule(deps: ScheduleWriteDeps, write: ScheduleWrite): Promise<string[]> {
+export async function createSchedule(
+  deps: ScheduleWriteDeps,
+  write: ScheduleWrite,
+  keptBy?: KeptBy,
+): Promise<string[]> {
   const { job, id } = write;
   write.requireSameEpoch();
-  const [result = {}] = await deps.admission.submit([encodeJob({ ...job, instance_id: id })], false);
+  const [result = {}] = await deps.admission.submit([encodeJob({ ...job, instance_id: id })], false, keptBy);
   const { outcome, existing_instance_id: existing, message } = requireAccepted(result);
   if (outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED') throw taskInUse(job, existing);
   return message ? [message] : [];

@@ -48,8 +48,13 @@ export type JobDeps = RerunDeps &
 export function jobService(handlers: Handlers, deps: JobDeps): Record<string, UntypedHandleCall> {
   const { requestIds, cancellation, groups, audit } = deps;
   const earlierRuns = new EarlierRuns(deps);
-  const submit = async (jobs: readonly Buffer[], late: boolean, call: IncomingCall): Promise<SubmitResult[]> => {
-    const results = await requestIds.submit(jobs, late);
+  const submit = async (
+    jobs: readonly Buffer[],
+    late: boolean,
+    call: IncomingCall,
+    isKept: boolean,
+  ): Promise<SubmitResult[]> => {
+    const results = await requestIds.submit(jobs, late, isKept ? 'caller' : undefined);
     // Tasks of the same commit leave first, so that no job begins later because its reply is being written.
     await new Promise<void>((resolve) => deps.clock.soon(resolve));
     audit.recordSchedules(submittedSchedules(call, jobs, results));

@@ -176,7 +176,7 @@ describe.each(nodes)('at the %s', (node) => {
       if (role !== 'operate') continue;
       // Each update finds a group for results that has no effect yet.
       const plain = { type: 'echo', ...yearly, submit_node_group: foreign, replace_on_exist: true };
-      await scene.submit(own, schedule.task_id, plain);
+      await scene.admin('JobService/SubmitJobs', { jobs: [{ ...plain, ...schedule }], no_fail_store: true });
       const change = at % 3 === 0 && job.need_feedback ? { need_feedback: true } : job;
       const answer = await answerText(address, token, 'ScheduleService/UpdateSchedule', { ...schedule, job: change });
       if (!answer.startsWith('{"reason"')) await scene.admin('ScheduleService/TriggerSchedule', schedule);
@@ -185,7 +185,7 @@ describe.each(nodes)('at the %s', (node) => {
     expect(await scene.othersState()).toEqual(before);
     expect((await scene.runsOf(own)).filter(({ message }) => message === marker)).toEqual([]);
     await scene.admin('JobService/CancelJob', { node_group: own, instance_id: parent.instance_id });
-    await scene.admin('JobService/CancelJob', schedule).catch(() => undefined);
+    await scene.admin('ScheduleService/DeleteSchedule', schedule).catch(() => undefined);
   });
 
   it('checks each save of a frame, and shows steps and messages only with payloads', async () => {
@@ -378,6 +378,13 @@ describe.each(nodes)('at the %s', (node) => {
     await cancel({ instance_id: id });
     expect(await cancel({ instance_id: run })).toContain('CANCEL_OUTCOME_CANCEL');
     expect((await scene.admin('ScheduleService/GetSchedule', name)).schedule?.state).toBe('SCHEDULE_STATE_ACTIVE');
+  });
+
+  it('lets the role submit delete a schedule', async () => {
+    const name = { node_group: own, task_id: `unsubscribed-${node}` };
+    await scene.submit(own, name.task_id, { type: 'stay', ...yearly });
+    await answerText(scene.addresses[node], await scene.token('submit'), 'ScheduleService/DeleteSchedule', name);
+    expect((await scene.admin('ScheduleService/GetSchedule', name)).schedule?.state).toBe('SCHEDULE_STATE_DELETED');
   });
 
   it('lets no update change a schedule that has a step in another group', async () => {

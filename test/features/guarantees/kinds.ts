@@ -57,7 +57,7 @@ export const kinds: readonly Kind[] = [
   },
   {
     name: 'broadcast',
-    work: () => ({ ...work, sharding: { broadcast: true } }),
+    work: () => ({ ...work, sharding: { broadcast: true, every_index: false } }),
     reducing: { type: 'shard-reduce' },
     units: ['0', '1'],
     decides: true,

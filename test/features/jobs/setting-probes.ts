@@ -61,7 +61,6 @@ export const probes: readonly Probe[] = [
   { base: { payload: Buffer.from('x') }, setting: { content_type: `application/protobuf; v=${mark}` } },
   { base: { submit_node_group: 'app' }, setting: { need_feedback: true } },
   { base: { need_feedback: true, submit_node_group: 'nobody' }, setting: { submit_node_group: 'app' } },
-  { base: { on_worker_loss: 'ON_WORKER_LOSS_FAIL' }, setting: { max_lost: 5 } },
   ...[{ threads: 1 }, { fetch_size: 1 }, { pause: minuteMs }, { windows: ['12:00-13:00'] }].map((stream) => ({
     setting: { stream },
   })),
@@ -69,7 +68,7 @@ export const probes: readonly Probe[] = [
   { base: { cron_expression: '@never' }, setting: { cron_expression: '@reboot' } },
   { setting: { follows_all: ['nobody'] } },
   { setting: { max_retry_times: 1 }, fails: true },
-  { setting: { retry_policy: { delay: minuteMs } }, fails: true },
+  { base: { max_retry_times: 1 }, setting: { retry_policy: { delay: minuteMs } }, fails: true },
   ...laws.flatMap((law) =>
     [{ delay: minuteMs }, { delays: [minuteMs] }, { max_delay: 30_000 }].map((change) =>
       retried(structuredClone(law) as object, change),
@@ -84,8 +83,8 @@ export const probes: readonly Probe[] = [
   { base: { trigger_time: later }, setting: { max_debounce: minuteMs }, isDuplicated: true },
   { base: { trigger_time: later, replace_on_exist: true }, setting: { max_debounce: minuteMs }, isDuplicated: true },
   ...[{ text: 'Pay?' }, { succeed_on_timeout: true }].map((change) => ({
-    base: { wait: { timeout: minuteMs } },
-    setting: { wait: { timeout: minuteMs, ...change } },
+    base: { wait: { signal: 'paid', timeout: minuteMs } },
+    setting: { wait: { signal: 'paid', timeout: minuteMs, ...change } },
   })),
 ];
 

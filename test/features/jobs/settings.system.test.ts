@@ -212,23 +212,21 @@ it('the library logs a warning of a submit and of an update once, and apply also
     },
   };
   const { client } = await played({ log });
-  const schedule = { node_group: 'g', task_id: 's', cron_expression: '@daily' };
-  const steps = [{ name: 'ok', job: { wait: { approval: true, timeout: '2d' } } }] as const;
-  for (const task_id of ['a', 'b'])
-    await client.submit({ node_group: 'g', task_id, execution_timeout: '1h', workflow: { steps: [...steps] } });
-  await client.submit(schedule);
-  await client.schedules.update({ ...schedule, retry_policy: { delay: 1 } });
-  expect(logged).toEqual([
-    expect.stringContaining('step ok: wait.timeout is never reached'),
-    expect.stringContaining('without max_retry_times'),
+  await client.calendars.put({ name: 'work', rules: [{ days: ['SAT-SUN'] }] });
+  const on = (day: string) => ({ cron_expression: `0 9 * * ${day}`, time_zone: 'UTC', calendar: { name: 'work' } });
+  const schedule = { node_group: 'g', task_id: 's' };
+  for (const task_id of ['a', 'b']) await client.submit({ node_group: 'g', task_id, ...on('SAT') });
+  await client.submit({ ...schedule, ...on('MON') });
+  await client.calendars.put({ name: 'other', rules: [{ days: ['SAT-SUN'] }] });
+  await client.schedules.update({ ...schedule, ...on('SAT'), calendar: { name: 'other' } });
+  expect(logged.splice(0).filter((text) => String(text).includes('does not fire'))).toEqual([
+    expect.stringContaining('with calendar work'),
+    expect.stringContaining('with calendar other'),
   ]);
-  const { changes } = await client.apply({
-    owner: 'o',
-    revision: 1,
-    jobs: [{ ...schedule, retry_policy: { delay: 2 } }],
-  });
-  expect(changes.flatMap(({ warnings }) => warnings)).toEqual([logged[1]]);
+  const { changes } = await client.apply({ owner: 'o', revision: 1, jobs: [{ ...schedule, ...on('SUN') }] });
+  const warnings = changes.flatMap((change) => change.warnings);
+  expect(warnings).toEqual([expect.stringContaining('with calendar work')]);
   await client.limits.setGroup({ node_group: 'g', key_in_order: true });
   await client.limits.setKey({ node_group: 'g', limit_key: 'k', max_running: 5 });
-  expect(logged.slice(2)).toEqual([`s: ${String(logged[1])}`, expect.stringContaining('max_running has no effect')]);
+  expect(logged).toEqual([`s: ${String(warnings[0])}`, expect.stringContaining('max_running has no effect')]);
 });

@@ -1,6 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { jobType } from '../../../services/task-tracker/job-type.js';
 import { scene, step } from '../../harness/played/scene.js';
+import { submitKept } from '../../kit/submit-kept.js';
 
 const fixed = jobType({ type: 'default', node_group: 'g', limit_key: 'k' });
 const computed = jobType<string>({ type: 'default', node_group: 'g', limit_key: (name) => name });
@@ -42,7 +43,9 @@ it('a step does not wait for the key that its run holds, also by way of another 
   await lts.client.limits.setGroup({ node_group: 'g', key_max_running: 1 });
   const back = { steps: [step('back', [], { job: fixed.step() })] };
   const steps = [step('away', [], { job: { node_group: 'bank', workflow: back, limit_key: 'other' } })];
-  const { instance_id: id } = await submit({ limit_key: 'k', workflow: { steps } });
+  const job = { task_id: 't', node_group: 'g', limit_key: 'k', workflow: { steps } };
+  await expect(submit(job)).rejects.toThrow('limit_key has no effect');
+  const { instance_id: id } = await submitKept(lts, job);
   await lts.advance('1m');
   expect([effects, await lts.logs(id)]).toEqual([['back'], [expect.stringContaining('not under other')]]);
 });

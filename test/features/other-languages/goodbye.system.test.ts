@@ -78,20 +78,17 @@ it('a caller that goes on polling after its goodbye gets jobs again', async () =
   expect(await listed('back')).toEqual(['me ONLINE']);
 });
 
-it.each(['says goodbye', 'vanishes'])(
-  'with every_index, the shard of a worker that %s runs on another',
-  async (how) => {
-    const group = how.replace(' ', '-');
-    const stays = await busyWorker(group, 'a');
-    const leaves = await busyWorker(group, 'b');
-    const id = await broadcastToTwo(group, '--every-index');
-    expect(await runShard(stays.poller)).toEqual([0, 2, 4]);
-    expect(await stays.poller.poll({ ...offer, wait: 0 })).toEqual([]);
-    await (how === 'vanishes' ? leaves.poller.end(leaves.held, 'SUCCESS') : leaves.poller.leave());
-    expect(await runShard(stays.poller)).toEqual([1, 3, 5]);
-    expect((await suite.ended(id)).message).toBe('2 of 2 shards succeeded');
-  },
-);
+it.each(['says goodbye', 'vanishes'])('the shard of a worker that %s runs on another', async (how) => {
+  const group = how.replace(' ', '-');
+  const stays = await busyWorker(group, 'a');
+  const leaves = await busyWorker(group, 'b');
+  const id = await broadcastToTwo(group);
+  expect(await runShard(stays.poller)).toEqual([0, 2, 4]);
+  expect(await stays.poller.poll({ ...offer, wait: 0 })).toEqual([]);
+  await (how === 'vanishes' ? leaves.poller.end(leaves.held, 'SUCCESS') : leaves.poller.leave());
+  expect(await runShard(stays.poller)).toEqual([1, 3, 5]);
+  expect((await suite.ended(id)).message).toBe('2 of 2 shards succeeded');
+});
 
 it('a shard that moves stays on the nodes that its job names', async () => {
   const stays = await busyWorker('named', 'a');
@@ -106,10 +103,10 @@ it('a shard that moves stays on the nodes that its job names', async () => {
   expect(stateOf(await suite.ended(id))).toBe('SUCCEEDED');
 });
 
-it('a plain broadcast skips a worker that leaves after it was counted', async () => {
+it('with every_index: false, a broadcast skips a worker that leaves after it was counted', async () => {
   const stays = await busyWorker('plain', 'a');
   const leaves = await busyWorker('plain', 'b');
-  const id = await broadcastToTwo('plain');
+  const id = await broadcastToTwo('plain', '--no-every-index');
   await leaves.poller.leave();
   expect(await runShard(stays.poller)).toEqual([0, 2, 4]);
   expect((await suite.ended(id)).message).toBe('1 of 1 shards succeeded; 1 worker had left: b');

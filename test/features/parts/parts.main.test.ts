@@ -51,7 +51,7 @@ describe.each(storesFor('sqlite'))('on %s,', (store) => {
   });
 
   describe('a broadcast', () => {
-    const broadcast = { type: 'work', sharding: { broadcast: true } };
+    const broadcast = { type: 'work', sharding: { broadcast: true, every_index: false } };
 
     it('that runs again fails while the worker of its failed shard is away, and needs no other', async () => {
       const node_group = 'machines';
@@ -78,7 +78,11 @@ describe.each(storesFor('sqlite'))('on %s,', (store) => {
       onTestFinished(() => agents.forEach((agent) => agent.kill()));
       await eventually(async () => (await suite.lts('node', 'list')).match(/\bl[12]\b/g)?.length === 2);
       const script = { program: 'sh', text: `if [ $PPID = ${agents[1]?.pid} ]; then kill -9 $PPID; fi` };
-      const run = await suite.run('lost', { node_group: 'lost', script, sharding: { broadcast: true } });
+      const run = await suite.run('lost', {
+        node_group: 'lost',
+        script,
+        sharding: { broadcast: true, every_index: false },
+      });
       expect(run.message).toContain('1 (l2): its worker was lost while it ran');
     });
 

@@ -162,7 +162,7 @@ describe('an edit', () => {
   });
 
   it('warns if the calendar closes all new times', async () => {
-    await office.submit({ cron_expression: '0 9 * * *', calendar: { name: 'c' } });
+    await office.submit({ cron_expression: '0 9 * * *', calendar: { name: 'c', shift: 'SKIP' } });
     expect((await office.update({ cron_expression: '0 9 * * SAT' })).warnings).toEqual([
       expect.stringContaining('does not fire within a year'),
     ]);
@@ -285,7 +285,7 @@ it('a backfill that is refused half-way names the runs that it has created', asy
 
 it('a change of a calendar names its days and schedules', async () => {
   await office.submit(lastOpenDay);
-  await office.submit({ task_id: 'other', cron_expression: '0 9 * * MON', calendar: { name: 'c' } });
+  await office.submit({ task_id: 'other', cron_expression: '0 9 * * MON', calendar: { name: 'c', shift: 'SKIP' } });
   expect(await office.setCalendar({ days: ['2091-10-31'] }, { days: ['2091-01-06'], open: true })).toEqual([
     'calendar c opens 2091-01-06; closes 2091-10-31; 1 schedule gets other times\n  g/bill now has the time 2091-10-30T18:00:00+00:00',
   ]);
@@ -363,7 +363,7 @@ it('a calendar that closes for good pulls no period forward', async () => {
 
 it.each<[string, Fields, Fields]>([
   ['before the period of 2091-03-01 has ended', { data_period: { unit: 'MONTH' } }, shifted('0 9 1 * *', 'PREVIOUS')],
-  ['leave some periods without a run', month, { cron_expression: '0 9 30 * *' }],
+  ['leave some periods without a run', month, { cron_expression: '0 9 30 1,3 *' }],
   ['earlier runs had no data_period', {}, { cron_expression: '0 9 5 * *', ...month }],
 ])('an edit warns: %s', async (text, before, change) => {
   await office.submit({ cron_expression: '0 9 1 * *', ...before });
@@ -409,7 +409,10 @@ describe('a follower without times', () => {
 
 describe('several cron expressions', () => {
   it('fire once at equal times, and leave out the closed days of a calendar', async () => {
-    await office.submit({ cron_expression: '0 9 1-6 * *; 0 0 9 ? * MON,WED; 0 15 3 * *', calendar: { name: 'c' } });
+    await office.submit({
+      cron_expression: '0 9 1-6 * *; 0 0 9 ? * MON,WED; 0 15 3 * *',
+      calendar: { name: 'c', shift: 'SKIP' },
+    });
     await office.until('01-10');
     expect(runDays()).toEqual(['01-01', '01-02', '01-03', '01-03', '01-04', '01-05', '01-08']);
   });

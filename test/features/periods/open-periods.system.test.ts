@@ -239,8 +239,9 @@ it.each([
   ['0 9 28 * *', false],
   ['0 9 L * *', false],
   ['0 9 31 12 *', false],
-])('the submit of a monthly period with %s warns of short months: %s', async (cron, warns) => {
-  expect((await office.submit({ cron_expression: cron, ...month })).includes('shorter months')).toBe(warns);
+])('the submit of a monthly period with %s is refused for short months: %s', async (cron, isRefused) => {
+  const answer = await office.submit({ cron_expression: cron, ...month }).catch(String);
+  expect(answer.includes('shorter months')).toBe(isRefused);
 });
 
 describe('a schedule that becomes a follower', () => {

@@ -95,7 +95,9 @@ async def main():
         print(run.status().message)
         try: pages.submit([], depth=0)
         except TypeError as error: print(error)
-        pages.submit([], key=p.SecretStr('a'))
+        try: pages.submit([], key=p.SecretStr('a'))
+        except TypeError as error: print(error)
+        pages.submit([], key=None)
         with tracer.start_as_current_span('request') as span:
             run = await traced.asubmit()
         assert await run.aresult() == span.get_span_context().span_id

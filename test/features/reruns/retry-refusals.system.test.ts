@@ -22,7 +22,7 @@ async function forced({ lts, effects, broken }: Scene, run: RunRef, reason: stri
 describe('an order is not shipped after its refund', () => {
   it('by a failure handler, even one that has not started yet', async () => {
     const made = await scene();
-    const handler = { node_group: 'g', type: '*', handler_type: 'echo', undoes: true };
+    const handler = { node_group: 'g', type: 'lts.workflow', handler_type: 'echo', undoes: true };
     await made.lts.client.apply({ owner: 'o', revision: 1, jobs: [], failure_handlers: [handler] });
     made.broken.add('ship');
     const run = await made.submit({ workflow: { steps: order } });

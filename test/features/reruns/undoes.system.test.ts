@@ -117,7 +117,7 @@ it.each([
       owner: 'o',
       revision,
       jobs: [],
-      failure_handlers: [{ node_group: 'g', type: '*', handler_type: 'echo', undoes }],
+      failure_handlers: [{ node_group: 'g', type: 'lts.workflow', handler_type: 'echo', undoes }],
     });
   await declare(1, before);
   await failed({ steps: order }, made);

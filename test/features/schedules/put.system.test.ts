@@ -1,6 +1,5 @@
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import type { TestScheduler } from '../../../services/embedded/testing.js';
-import { JobClient } from '../../../services/job-client/index.js';
 import { jobType } from '../../../services/task-tracker/job-type.js';
 import { unaryMethods } from '../../../shared/json-api/methods.js';
 import { played } from '../../kit/played.js';
@@ -97,15 +96,4 @@ it.each(['1m', 0])('put refuses the delay %j in JSON', (delay) => {
   expect(() => unaryMethods.get('/lts.v1.ScheduleService/PutSchedule')?.encode({ job })).toThrow(
     /delay.*give start_time/,
   );
-});
-
-it('apply warns of the delay of a typed job', async () => {
-  const { lts } = await shop();
-  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
-  onTestFinished(() => warn.mockRestore());
-  const client = new JobClient({ trackers: [lts.address] });
-  onTestFinished(() => client.close());
-  const { changes } = await client.apply({ owner: 'app', revision: 1, jobs: [delayed] });
-  expect(changes).toMatchObject([{ outcome: 'DEFINITION_OUTCOME_CREATED' }]);
-  expect(warn.mock.calls.map(([text]) => text)).toContainEqual(expect.stringMatching(/digest: .*give start_time/));
 });

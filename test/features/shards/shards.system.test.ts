@@ -197,7 +197,7 @@ it('runs a broadcast once on each worker, and passes over one that leaves before
   });
   await eventually(() => cluster?.witness.starts().length === before + 1);
   const placed = ['--not-node', 'w1', '--prefer-node', 'w2', '--wait-for-node'];
-  const some = submit('some', '--type', 'quick', '--broadcast', ...placed, '--wait', ...history);
+  const some = submit('some', '--type', 'quick', '--broadcast', '--no-every-index', ...placed, '--wait', ...history);
   const run = async (): Promise<{ instance_id: string; task_tracker: string } | undefined> =>
     (await admin.instances()).find(({ job }) => job?.task_id === 'some');
   const shardOfW2 = async (): Promise<boolean> => {

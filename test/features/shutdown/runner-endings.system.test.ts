@@ -137,7 +137,7 @@ it('a broadcast with a new coordinator fails if a user cancels the shard of a co
   const pause = async (paused: boolean): Promise<void> => {
     await lts.client.limits.setGroup({ node_group: 'g', paused });
   };
-  const run = await submit({ ...job, sharding: { broadcast: true } });
+  const run = await submit({ ...job, sharding: { broadcast: true, every_index: false } });
   await worker.drain();
   for (const name of ['w1', 'w2']) await startWorker('g', name);
   await lts.advance('1m');

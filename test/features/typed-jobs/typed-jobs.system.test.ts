@@ -14,9 +14,10 @@ describe('two types that compute the same id', () => {
 
   it.each([
     [later, later],
-    [later, { ...later, replace_on_exist: true, same_type_only: true }],
+    [later, { ...later, replace_on_exist: true }],
+    [later, { ...later, replace_on_exist: true, same_type_only: false, warn_other_type: true }],
     [daily, later],
-    [daily, { ...daily, replace_on_exist: true, same_type_only: true }],
+    [daily, { ...daily, replace_on_exist: true }],
     [later, daily],
   ])('do not swallow or replace each other: %j, %j', async (first, second) => {
     const { lts, effects } = await scene((done) => ({ mail: () => done.push('mail'), pdf: () => done.push('pdf') }));
@@ -34,14 +35,14 @@ describe('two types that compute the same id', () => {
     [daily, daily],
     [daily, later],
     [later, daily],
-  ])('replace each other on request, with a warning: %j, %j', async (first, second) => {
+  ])('replace each other with same_type_only: false: %j, %j', async (first, second) => {
     const { lts, effects } = await scene((done) => ({ mail: () => done.push('mail'), pdf: () => done.push('pdf') }));
     const replace = async (type: string, options: JobOptions | undefined): Promise<string> =>
-      (await lts.client.submit(typeOf(type, { replace_on_exist: true }).job(1, options))).message;
+      (await lts.client.submit(typeOf(type, { replace_on_exist: true, same_type_only: false }).job(1, options)))
+        .message;
     await replace('pdf', first);
-    expect(await replace('mail', { ...first, warn_other_type: false })).toBe('');
     expect(await replace('mail', first)).toBe('');
-    expect(await replace('pdf', second)).toMatch(/of type pdf was in use by a job of type mail/);
+    await replace('pdf', second);
     await lts.advance('1d');
     // A single job and a schedule never replace each other.
     expect(effects).toEqual([first === second ? 'pdf' : 'mail']);

@@ -275,7 +275,7 @@ describe.each(['gateway', 'tracker'] as const)('at the %s', (node) => {
   it('apply and export keep the waits of a schedule', async () => {
     const waits = [
       { approval: true, text: '发货？\nReally?', timeout: 60_000 },
-      { signal: 'paid', succeed_on_timeout: true },
+      { signal: 'paid', timeout: 1_000, succeed_on_timeout: true },
       { timeout: 5_000 },
     ];
     const steps = waits.map((wait, i) => ({ name: `s${i}`, job: { wait } }));

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type Flow, scene, step } from '../../harness/played/scene.js';
+import { submitKept } from '../../kit/submit-kept.js';
 
 const approval = { job: { wait: { approval: true, timeout: '2d' } } };
 const awaiting = (signal: string): Flow['steps'][number] =>
@@ -28,15 +29,17 @@ it('nothing follows optional approvals that nobody gave', async () => {
   expect([effects, await stateOf(run)]).toEqual([['other'], 'SUCCEEDED']);
 });
 
-it('a step that needs the result of a disabled one fails', async () => {
-  const { effects, submit, stateOf } = await scene();
+it('a step that needs the result of a disabled one is refused, and fails if it is stored', async () => {
+  const { lts, effects, submit, stateOf } = await scene();
   const steps = [
     step('risk', [], { disabled: true }),
     step('pay', [{ step: 'risk', conditions: [{ below: 5 }] }]),
     step('block', [{ step: 'risk', conditions: [{ above: 4 }] }]),
     step('note', 'risk', { input: 'risk' }),
   ];
-  expect([await stateOf(await submit({ payload: 'order', workflow: { steps } })), effects]).toEqual(['FAILED', []]);
+  const job = { task_id: 't', node_group: 'g', payload: 'order', workflow: { steps } };
+  await expect(submit(job)).rejects.toThrow('remove that condition');
+  expect([await stateOf(await submitKept(lts, job)), effects]).toEqual(['FAILED', []]);
 });
 
 describe('a wait that nothing needs any more', () => {
@@ -89,7 +92,12 @@ describe('the total timeout of a workflow', () => {
   it('outlasts its workers, cancels the steps and runs the clean-up', async () => {
     const { lts, effects, worker, startWorker, submit, stateOf } = await scene();
     const late = step('late', [{ step: 'ok', when: 'ALWAYS' }]);
-    const steps = [step('charge'), step('ok', 'charge', { ...approval, optional: true }), late, cleanUp];
+    const steps = [
+      step('charge'),
+      step('ok', 'charge', { job: { wait: { approval: true } }, optional: true }),
+      late,
+      cleanUp,
+    ];
     const run = await submit({ workflow: { steps, total_timeout: '4h' } });
     await lts.advance('3h');
     await worker.drain();

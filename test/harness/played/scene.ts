@@ -30,7 +30,12 @@ export interface Scene {
 
 /** A step whose effect is its name. */
 export function step(name: string, after: FlowStep['after'] = [], more: Partial<FlowStep> = {}): FlowStep {
-  return { name, after, ...more, job: { ...(!more.for_each && !more.input && { payload: name }), ...more.job } };
+  return {
+    name,
+    after,
+    ...more,
+    job: { ...(!more.for_each && !more.input && !more.job?.wait && { payload: name }), ...more.job },
+  };
 }
 
 export async function scene(runnersOf: (effects: string[]) => Exclude<Runners, Runner> = () => ({})): Promise<Scene> {

@@ -8,9 +8,16 @@ from typing import Any
 _CLASS_ADVICE = "annotate its exact class, and give each class of a union a field with its own Literal"
 
 
+class LostSecret(str):
+    """Describes a secret of Pydantic that was written without its value."""
+
+
 def changes_between(sent: Any, read: Any, path: str) -> Iterator[str]:
     """Describes each member that has another class or value after it was written and read."""
     kind = type(sent)
+    if hasattr(kind, "get_secret_value") and read not in (sent, sent.get_secret_value()):
+        yield LostSecret(f"the secret {path} as asterisks")
+        return
     # A whole number is a valid float or Decimal.
     is_widened = kind is int and type(read) in (float, Decimal)
     if kind is not type(read) and not is_widened:

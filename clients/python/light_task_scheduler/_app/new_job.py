@@ -30,8 +30,7 @@ class NewJob(Generic[Result]):
     def _for_submit(self) -> Json:
         """Adds the current trace, and the guard against a job of another type with the same task_id."""
         job = self._fields
-        guard = "warn_other_type" if job.get("replace_on_exist") else "same_type_only"
-        return {guard: True, **({} if "trace_parent" in job else trace_fields()), **job}
+        return {"same_type_only": True, **({} if "trace_parent" in job else trace_fields()), **job}
 
     def _run_of(self, client: Client, reply: Json) -> Run[Result]:
         if "message" in reply:

@@ -10,7 +10,7 @@ from functools import cached_property
 from typing import Any, Callable
 
 from .._values import Json, encode, truncated_kind
-from .changes import changes_between
+from .changes import LostSecret, changes_between
 from .codec import parse_exactly, read_typed, write_typed
 
 # The content type of an item of for_each that is a string.
@@ -69,10 +69,11 @@ class JobSignature:
         given = self._signature.bind(*args, **kwargs).arguments
         payload = encode({name: write_typed(value, name) for name, value in given.items()})
         read = self.read_arguments(payload)
-        if b'"**********"' in payload:
-            warnings.warn("a secret of Pydantic reaches the job as asterisks; let the job look it up", stacklevel=4)
-        elif change := next((each for name in given for each in changes_between(given[name], read[name], name)), ""):
-            warnings.warn(f"the job gets {change}", stacklevel=4)
+        changes = [each for name in given for each in changes_between(given[name], read[name], name)]
+        if lost := next((each for each in changes if isinstance(each, LostSecret)), ""):
+            raise TypeError(f"the job would get {lost}; let it look the secret up")
+        if changes:
+            warnings.warn(f"the job gets {changes[0]}", stacklevel=4)
         return payload
 
     def read_arguments(self, payload: bytes) -> Json:

@@ -139,7 +139,7 @@ describe('definitions in a file', () => {
   });
 
   it('keep undoes of steps and failure handlers through an export', async () => {
-    const handler = "failure_handlers: [{ name: h, node_group: etl, type: '*', handler_type: refund, undoes: true }]";
+    const handler = 'failure_handlers: [{ name: h, node_group: etl, type: pay, handler_type: refund, undoes: true }]';
     writeFileSync(file, workflow.replace('name: undo,', 'name: undo, undoes: false,') + handler);
     await applied();
     const text = (await run('export', '--group', 'etl')).out;

@@ -1,4 +1,4 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
+import { LtsError, toLtsError } from '../../../../shared/errors/lts-error.js';
 import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
 import type { SubmitResult } from '../../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import { requireAccepted } from '../../../../shared/grpc/submit-refusal.js';
@@ -7,7 +7,7 @@ import { secretsOf, withoutSecrets } from '../../../../shared/job/built-in-jobs.
 import { changeableFields } from '../../../../shared/job/job-fields.js';
 import { givenFields } from '../../../../shared/job/given-fields.js';
 import { hiddenValue } from '../../../../shared/job/hidden-value.js';
-import { voidSettings } from '../../../../shared/job/warnings/void-settings.js';
+import { refuseMistakes } from '../../../../shared/job/new-input/mistakes.js';
 import { liveSchedule, scheduleChanges } from '../schedule/schedule-changes.js';
 import type { Target } from '../../target.js';
 import { allSchedules } from '../schedule/all-schedules.js';
@@ -34,6 +34,8 @@ export async function jobStep(given: Job, target: Target, force: boolean): Promi
     const changes = `INVALID_ARGUMENT: ${lacking} is ${hiddenValue}, and there is no stored value to keep; give the real one`;
     return { ...step, outcome: 'FAILED', changes };
   }
+  const mistakes = known?.payloads_hidden ? undefined : refusalOf(job, known?.job ?? undefined);
+  if (mistakes !== undefined) return { ...step, outcome: 'FAILED', changes: mistakes };
   if (known === undefined)
     return { ...step, outcome: 'CREATED', changes: '', run: (warn) => create(job, target, warn) };
   const changes = await scheduleChanges(known, job, target);
@@ -52,10 +54,19 @@ export async function jobStep(given: Job, target: Target, force: boolean): Promi
     changes,
     run: async (warn) => {
       const { warnings } = await target.call('ScheduleService/UpdateSchedule', request);
-      for (const each of [...voidSettings(job), ...warnings])
-        warn(`schedule ${job.task_id} of group ${job.node_group}: ${each}`);
+      for (const each of warnings) warn(`schedule ${job.task_id} of group ${job.node_group}: ${each}`);
     },
   };
+}
+
+/** Returns what the tracker would answer to the mistakes of a job, so that a dry run shows them too. */
+function refusalOf(job: Job, stored: Job | undefined): string | undefined {
+  try {
+    refuseMistakes(job, stored);
+    return undefined;
+  } catch (error) {
+    return `INVALID_ARGUMENT: ${toLtsError(error).message}`;
+  }
 }
 
 /** Returns why a job without a live schedule is not created, or undefined if it is. */

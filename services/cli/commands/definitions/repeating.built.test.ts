@@ -145,13 +145,12 @@ it('warns of an export that is too large to apply, and writes it into a folder',
   expect(await run(`apply ${files.join(' ')}`)).toMatchObject({ code: 0, err: '5 entries are as the files say\n' });
 });
 
-it('warns of six fields that Spring reads otherwise', async () => {
+it('refuses six fields that Spring reads otherwise', async () => {
   const job = { node_group: 'spring', cron_expression: '0 0 8 1-7 * SAT' };
-  const { code, err } = await apply({
-    jobs: [
-      { ...job, task_id: 'auto' },
-      { ...job, task_id: 'meant', cron_dialect: 'NODE' },
-    ],
+  const { code, steps } = await apply({ jobs: [{ ...job, task_id: 'auto' }] });
+  expect([code === 0, steps.join()]).toEqual([false, expect.stringMatching(/FAILED.*auto/)]);
+  expect(await apply({ jobs: [{ ...job, task_id: 'meant', cron_dialect: 'NODE' }] })).toMatchObject({
+    code: 0,
+    err: '',
   });
-  expect([code, err]).toEqual([0, expect.stringMatching(/^schedule auto .*SAT#1.*\n$/)]);
 });

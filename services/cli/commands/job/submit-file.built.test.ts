@@ -60,23 +60,22 @@ describe('lts job submit --file', () => {
   it.each([
     ['4.91511E+12', true],
     ['4915110000000', false],
-  ])('warns of the task id %s only if a spreadsheet may have rounded it', async (taskId, warns) => {
+  ])('refuses the task id %s only if a spreadsheet has rounded it', async (taskId, isRefused) => {
     const csv = join(folder, 'accounts.csv');
     writeFileSync(csv, `task_id,node_group\n${taskId},g\n`);
     const { code, err } = await lts(['job', 'submit', '--file', csv], { env: { LTS_TARGET: target } });
-    expect([code, err.includes('a spreadsheet has rounded')]).toEqual([0, warns]);
+    expect([code, err.includes('a spreadsheet has rounded'), taken]).toEqual(isRefused ? [2, true, 0] : [0, false, 1]);
   });
 
-  it('says which options have no effect on the jobs of a file', async () => {
+  it('refuses the options of a single job, and sends nothing', async () => {
     const words = ['job', 'submit', '--file', file, '--trigger-time', '+1h', '--replace'];
     expect(await lts(words, { env: { LTS_TARGET: target } })).toMatchObject({
-      code: 0,
-      err: expect.stringContaining('--trigger-time, --replace have no effect with --file'),
+      code: 2,
+      err: expect.stringContaining('leave out --trigger-time, --replace'),
     });
-    expect(taken).toBe(count);
     const named = await lts(['job', 'submit', '--file', file, '--group', 'g'], { env: { LTS_TARGET: target } });
     const delayed = await lts(['job', 'submit', '--file', file, '--delay', '1h'], { env: { LTS_TARGET: target } });
-    expect([named.code, delayed.code, taken]).toEqual([2, 2, count]);
+    expect([named.code, delayed.code, taken]).toEqual([2, 2, 0]);
   });
 
   it('sends all jobs even if nobody reads its output any more', async () => {

@@ -17,17 +17,13 @@ import { refuseSchedule, waitForResults } from '../../runs/wait-for-results.js';
 
 /** lts job submit --file: reads the whole file before it sends anything, then prints the result of each line. */
 export async function submitFile(file: string, call: ClientCall<SubmitOptions>): Promise<ExitName> {
-  checkJobOptions(call.options, call.output);
+  refuseJobOptions(call.options);
   const input = await rereadable(file);
   try {
-    const { count, schedule, rounded } = await checkFile(input.path).catch((error: unknown) => {
+    const { count, schedule } = await checkFile(input.path).catch((error: unknown) => {
       throw error instanceof UsageError ? withFileName(error, file, input.path) : error;
     });
     if (count === 0) throw new UsageError(`${file} holds no job`);
-    if (rounded !== undefined)
-      call.output.message(
-        `the task id ${rounded} looks like a number that a spreadsheet has rounded, so different jobs may count as duplicates; format the column as text`,
-      );
     if (call.options.wait) refuseSchedule(schedule);
     return await submitAll(input.path, count, call);
   } finally {
@@ -42,19 +38,18 @@ function withFileName({ message }: UsageError, file: string, path: string): Usag
   return new UsageError(problems.replaceAll(path, () => name));
 }
 
-/** Checks for single-job options, which do not apply to a file. A task id and a delay are refused; the others get a warning. */
-function checkJobOptions(
-  { taskId, group, file: _file, wait: _wait, waitTimeout: _timeout, failOnDuplicate: _fail, ...ofJob }: SubmitOptions,
-  output: Output,
-): void {
-  if (taskId !== undefined || group !== undefined)
-    throw new UsageError('--file holds whole jobs; leave out --task-id and --group');
-  if (ofJob.delay !== undefined)
-    throw new UsageError('--file holds whole jobs, which would start at once; give each a delay in the file');
+/** Refuses the options of a single job, which do not apply to a file. */
+function refuseJobOptions({
+  file: _file,
+  wait: _wait,
+  waitTimeout: _timeout,
+  failOnDuplicate: _fail,
+  ...ofJob
+}: SubmitOptions): void {
   const flags = Object.keys(definedFields(ofJob)).map(flagOf);
   if (flags.length > 0)
-    output.message(
-      `${flags.join(', ')} ${flags.length === 1 ? 'has' : 'have'} no effect with --file, which holds whole jobs`,
+    throw new UsageError(
+      `--file holds whole jobs; leave out ${flags.join(', ')}, and give each job such fields in the file`,
     );
 }
 

@@ -80,7 +80,7 @@ function shardsText(sharding: NonNullable<Job__Output['sharding']>): string {
   const allocation = allocationOf(sharding);
   return [
     broadcast ? 'broadcast' : shardCount(sharding) || 'one for each worker',
-    sharding.every_index && 'every index runs',
+    broadcast && (sharding.every_index ? 'every index runs' : 'skips workers that leave'),
     parameters.map((text, index) => `${index}=${text}`).join(', '),
     disabled.length > 0 && `disabled ${disabled.join(',')}`,
     allocation !== 'SHARD_ALLOCATION_UNSPECIFIED' && shortName(allocation, 'SHARD_ALLOCATION'),

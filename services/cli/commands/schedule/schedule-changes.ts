@@ -7,6 +7,7 @@ import { changedFields } from '../../../../shared/job/changed-fields.js';
 import { changeableFields } from '../../../../shared/job/job-fields.js';
 import { hiddenValue } from '../../../../shared/job/hidden-value.js';
 import { withoutInspected } from '../../../../shared/job/job-tree.js';
+import { withEveryIndex } from '../../../../shared/job/new-input/every-index.js';
 import { isBareReference } from '../../../../shared/secrets/references.js';
 import { withoutDefaultValues } from '../../../../shared/definitions/plain-fields.js';
 import { describeChanges } from '../../output/describe-changes.js';
@@ -31,7 +32,7 @@ export async function liveSchedule(
 /** Describes the differences between a schedule and a job. Empty if there are none. */
 export async function scheduleChanges(schedule: Schedule__Output, job: Job, target: Target): Promise<string> {
   const { job: before, payloads_hidden: lacksPayloads } = schedule;
-  const wanted = withoutSecrets(decoded(lacksPayloads ? withoutInspected(job) : job));
+  const wanted = withoutSecrets(decoded(withEveryIndex(lacksPayloads ? withoutInspected(job) : job, before)));
   const shown = changedFields(withoutDefaultValues(before ?? {}), withoutDefaultValues(wanted)).filter(({ name }) =>
     changeableFields.includes(name.split('.')[0] ?? ''),
   );

@@ -3,7 +3,6 @@ import { LtsError } from '../../../../shared/errors/lts-error.js';
 import { jobMessage } from '../../../../shared/grpc/codecs/job-codec.js';
 import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
 import { newId } from '../../../../shared/ids.js';
-import { voidSettings } from '../../../../shared/job/warnings/void-settings.js';
 import { systemClock } from '../../../../shared/time/clock.js';
 import type { ClientHandler } from '../../command.js';
 import { clearable, type updateOptions } from './options.js';
@@ -49,8 +48,7 @@ export const updateSchedule: ClientHandler<UpdateOptions> = async ({ options, ta
   const request = { ...name, instance_id: newId(), job, fields, version };
   const answer = await target.call('ScheduleService/UpdateSchedule', request);
   output.data(answer, () => describeSchedule(scheduleIn(answer)));
-  for (const warning of [...voidSettings(answer.schedule?.job ?? {}), ...answer.warnings])
-    output.message(`warning: ${warning}`);
+  for (const warning of answer.warnings) output.message(`warning: ${warning}`);
   for (const dropped of droppedValues(needsShards ? { ...change, sharding: null } : change, stored?.job ?? {}))
     output.message(dropped);
   return 'ok';

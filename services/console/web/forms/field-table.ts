@@ -190,7 +190,7 @@ export const jobTable: readonly Field[] = [
   ...section('calendar', isRecurring, [
     ['calendar.name', 'text', wide],
     ['calendar.open_day', 'whole', { applies: all(fires('cron'), has('calendar.name')) }],
-    ['calendar.shift', 'choice', { applies: all(fires('cron'), has('calendar.name')) }],
+    ['calendar.shift', 'choice', { applies: has('calendar.name') }],
     ['start_time', 'time', wide],
     ['end_time', 'time', wide],
     ['dst_gap', 'choice', { applies: fires('cron') }],
@@ -221,7 +221,7 @@ export const jobTable: readonly Field[] = [
     ['sharding.parameters', 'texts', { applies: isSplit }],
     ['sharding.allocation', 'choice', { applies: isSplit }],
     ['sharding.loads', 'wholes', { applies: isSplit }],
-    ['sharding.every_index', 'flag', { applies: is('_shards', 'broadcast') }],
+    ['sharding.every_index', 'choice', { isBoolean: true, applies: is('_shards', 'broadcast') }],
     ['sharding.max_parallel', 'whole', { applies: not(is('_shards', 'none')) }],
   ]),
   ...section('stream', is('_kind', 'runner'), [

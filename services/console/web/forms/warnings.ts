@@ -1,8 +1,6 @@
-import { voidSettings } from '../../../../shared/job/warnings/void-settings.js';
 import { fromBase64, jsonProblem, textOfBytes } from '../payload.js';
 import { f } from '../texts/form-texts.js';
 import { t } from '../texts/texts.js';
-import { jobOf } from './draft.js';
 import { isRecurring } from './field-table.js';
 import { placesOf } from './problems.js';
 import { valueAt, type Values } from './values.js';
@@ -16,9 +14,5 @@ export function warningsFor(draft: Values, before: Values, now: number): string[
     .filter((payload) => !known.has(payload))
     .flatMap((payload) => jsonProblem(textOfBytes(fromBase64(payload as string)) ?? '') ?? []);
   const hasPassed = draft['_when'] === 'at' && !isRecurring(draft) && Number(draft['trigger_time']) < now;
-  return [
-    ...broken.map((why) => t.invalidJson(why)),
-    ...(hasPassed ? [f.timeHasPassed] : []),
-    ...voidSettings(jobOf(draft)),
-  ];
+  return [...broken.map((why) => t.invalidJson(why)), ...(hasPassed ? [f.timeHasPassed] : [])];
 }

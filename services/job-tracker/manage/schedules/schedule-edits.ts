@@ -6,6 +6,8 @@ import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.j
 import { isId } from '../../../../shared/ids.js';
 import { checkHeaders } from '../../../../shared/job/check-headers.js';
 import { refuseTimesInSeconds } from '../../../../shared/job/check-job.js';
+import { withEveryIndex } from '../../../../shared/job/new-input/every-index.js';
+import { refuseMistakes } from '../../../../shared/job/new-input/mistakes.js';
 import { readJob } from '../../../../shared/job/read-job.js';
 import { planToText } from '../../../../shared/schedule/schedule-plan.js';
 import type { Clock } from '../../../../shared/time/clock.js';
@@ -181,9 +183,11 @@ export class ScheduleEdits {
       checkHeaders(change);
     }
     const changed = order.isRestore ? restoredJob(old, change) : changedJob(old, change, fields);
-    const bytes = encodeJob({ ...changed.job, instance_id: id });
+    const definition = order.isRestore ? changed.job : withEveryIndex(changed.job, old);
+    const bytes = encodeJob({ ...definition, instance_id: id });
     const job = readJob(bytes, true);
     checkStart?.(job);
+    if (!order.isRestore) refuseMistakes(job, old);
     const { plan } = this.#deps.scheduler.plans.of(row);
     const next = changedPlan({ row, plan, job: old }, { ...changed, job }, now);
     const { dueAt: _dueAt, start: _start, ...submitted } = toAdmit(job, id, bytes, partition, now, false);

@@ -53,8 +53,6 @@ interface Kind {
   shown: string[];
   change: Typed;
   changed: Exported;
-  /** Part of the warning about the changed schedule. */
-  warning?: string;
   /** Values that the cluster hides, which a duplicate needs again. */
   hidden?: Typed;
 }
@@ -146,10 +144,9 @@ const runner = (): Kind => ({
     '3d',
     '2099',
   ],
-  warning: 'max_lost has no effect',
   change: {
     cron_expression: '0 3 * * *',
-    'calendar.shift': 'Are left out (default)',
+    'calendar.shift': 'Are left out (default without a data period)',
     'calendar.open_day': '-1',
     'blocking_policy.strategy': 'The next one is discarded (default)',
     'misfire_policy.threshold': '',
@@ -343,7 +340,7 @@ function shards(): Kind {
     shown: ['In shards', 'Number of shards3', 'a,b', 'ssd', 'gpu=0.5', `Excluded workers${ascii}`, '2026-01-02'],
     change: { _shards: 'broadcast', 'placement.only_nodes': true, _period: 'none' },
     changed: {
-      sharding: { broadcast: true, max_parallel: 2 },
+      sharding: { broadcast: true, every_index: true, max_parallel: 2 },
       placement: { ...placement, only_nodes: true },
       data_period: undefined,
     },
@@ -501,20 +498,16 @@ it.each(Object.entries({ runner, script, webCall, grpcCall, shards, workflow }))
     expect(parse(await copied('YAML'))).toEqual({ jobs: [made] });
     const command = await copied('Command');
 
-    const send = async (label: string): Promise<void> => {
-      await button(page, label).click();
-      if (kind.warning) await button(dialog.filter({ hasText: kind.warning }), label).click();
-    };
     await choose(page, 'Edit');
     await fill(page, kind.change);
-    await send('Save');
+    await button(page, 'Save').click();
     await page.waitForURL(`**/schedules/shop/${task}`);
     const changed = { ...made, ...kind.changed };
     expect(await desk.exported(task)).toEqual(changed);
 
     await choose(page, 'Duplicate');
     await fill(page, { task_id: `${task}-2`, ...kind.hidden });
-    await send('Submit');
+    await button(page, 'Submit').click();
     await page.waitForURL(`**/schedules/shop/${task}-2`);
     expect(await desk.exported(`${task}-2`)).toEqual({ ...changed, task_id: `${task}-2` });
 

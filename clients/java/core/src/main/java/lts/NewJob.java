@@ -260,8 +260,8 @@ public final class NewJob {
     if (value == null || codec == null && !job.getPayload().isEmpty()) return this;
     var written = payload(new Json(codec, value.isTyped).write(value.content, "payload"));
     if (!value.isTyped || job.getTaskId().isEmpty() || isSchedule()) return written;
-    // A job of another type with this task id must not be mistaken for a duplicate.
-    return written.with(fields -> fields.setSameTypeOnly(!job.getReplaceOnExist()).setWarnOtherType(job.getReplaceOnExist()));
+    // A job of another type with this task id must not be replaced, or mistaken for a duplicate.
+    return written.with(fields -> fields.setSameTypeOnly(true));
   }
 
   /** Returns the job of a step or part. Its run has the name, and gets the result. */
@@ -270,7 +270,7 @@ public final class NewJob {
     return written(codec).job.toBuilder()
         .clearTaskId().clearInstanceId().clearRequestId()
         .clearNeedFeedback().clearSubmitNodeGroup()
-        .clearReplaceOnExist().clearIgnoreOnExist().clearSameTypeOnly().clearWarnOtherType()
+        .clearReplaceOnExist().clearIgnoreOnExist().clearSameTypeOnly()
         .build();
   }
 

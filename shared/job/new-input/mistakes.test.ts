@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { Job } from '../../grpc/generated/lts/v1/Job.js';
 import type { Edge } from '../../grpc/generated/lts/v1/Edge.js';
 import type { Step } from '../../grpc/generated/lts/v1/Step.js';
-import { voidSettings } from './void-settings.js';
+import { mistakesOf } from './mistakes.js';
 
 const around = (job: Job): Job => ({ workflow: { steps: [{ name: 's', job }] } });
 const held: Job = {
@@ -22,17 +22,20 @@ const lateFile: Step = { optional: true, job: { wait } };
 
 it.each<[Job, string]>([
   [{ limit_key: 'a', ...around(around({ limit_key: 'b' })) }, 'step s: step s: limit_key has no effect'],
-  [{ sharding: { count: 2 }, start_within: 1 }, 'start_within only limits'],
+  [{ sharding: { loads: [5, 1] } }, 'give sharding.count'],
   [{ wait: { signal: 'x', timeout: 0, succeed_on_timeout: true } }, 'after 366 days'],
-  [held, 'step refund undoes work before the decision'],
   [pair({ disabled: true }, { conditions }), 'step b fails when it needs its condition on step a'],
   [pair(lateFile), 'give the wait succeed_on_timeout'],
-])('warns of %j', (job, warning) => {
-  expect(voidSettings(job)).toEqual([expect.stringContaining(warning)]);
+])('finds the mistake of %j', (job, mistake) => {
+  expect(mistakesOf(job)).toEqual([expect.stringContaining(mistake)]);
 });
 
 it.each<Job>([
   { workflow: { on_failure: 'FAILURE_ACTION_HOLD', steps: [{ name: 'notify', on_any_failure: true }] } },
+  held,
+  { sharding: { count: 2, loads: [5, 1] }, start_within: 1 },
+  { on_worker_loss: 'ON_WORKER_LOSS_FAIL', max_lost: 2 },
+  { wait: { timeout: 1, succeed_on_timeout: true } },
   pair({ disabled: true }),
   pair({}, { conditions }),
   pair({ job: { wait } }),
@@ -46,5 +49,5 @@ it.each<Job>([
   { max_retry_times: 1, retry_policy: { law: 'RETRY_LAW_EXPONENTIAL', delay: 1, max_delay: 9 } },
   { execution_timeout: 9, ...around({ wait: { approval: true, text: 'Pay?', timeout: 8 } }) },
 ])('says nothing about %j', (job) => {
-  expect(voidSettings(job)).toEqual([]);
+  expect(mistakesOf(job)).toEqual([]);
 });
