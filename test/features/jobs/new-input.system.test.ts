@@ -1,8 +1,10 @@
 /** New input that would be ignored or misread is refused. What is stored goes on. */
+import { randomFillSync } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import type { PlayedScheduler } from '../../../services/embedded/test-scheduler.js';
 import type { JobInput } from '../../../services/job-client/index.js';
 import { jobType } from '../../../services/task-tracker/job-type.js';
+import { idGenerator } from '../../../shared/ids.js';
 import { type Flow, scene, step } from '../../harness/played/scene.js';
 import { submitKept } from '../../kit/submit-kept.js';
 
@@ -45,9 +47,13 @@ describe('a question without approval', () => {
     const { lts, effects, broken, startWorker } = await scene();
     await startWorker('other');
     broken.add('pay');
-    const job = { ...name, workflow: { steps: [{ name: 'away', job: { node_group: 'other', ...payout({}) } }] } };
+    const job = {
+      ...name,
+      instance_id: idGenerator(randomFillSync)(lts.now.getTime()),
+      workflow: { steps: [{ name: 'away', job: { node_group: 'other', ...payout({}) } }] },
+    };
     const run = await submitKept(lts, job);
-    expect(await lts.client.submit({ ...job, ...run })).toMatchObject({ instance_id: run.instance_id });
+    expect(await lts.client.submit(job)).toMatchObject({ instance_id: run.instance_id });
     await lts.advance('2h');
     broken.clear();
     await lts.client.retry(run);

@@ -250,7 +250,8 @@ describe('managing a schedule', () => {
       await fixture.cron({ cron_expression: '0 0 1 1 *', rely_on_prev_cycle: false });
       await Promise.all(Array.from({ length: 1_100 }, () => fixture.trigger()));
       const answer = await fixture.control.remove(fixture.name);
-      expect([answer.cancelled.length, answer.more]).toEqual([1_000, true]);
+      expect([answer.cancelled.length + answer.running.length, answer.more]).toEqual([1_000, true]);
+      await fixture.fixture.parts.cancellation.cancel({ node_group: 'g', task_id: 'task', instance_id: '' });
       const { groups } = fixture.fixture.parts;
       await fixture.until(() => groups.group('g', 0).readyCount === 0 && !groups.hasHalted('g'), 'all have ended');
       const { rows } = await fixture.fixture.store.status.listInstances({

@@ -43,7 +43,7 @@ export class Load {
     const full: NewJob = {
       type: 'quick',
       need_feedback: true,
-      submit_node_group: clientGroup,
+      submit_node_group: job.need_feedback === false ? '' : clientGroup,
       ...job,
       task_id: job.task_id ?? `task-${++this.#submitted}`,
       node_group: job.node_group ?? group,
