@@ -21,9 +21,7 @@ def mail(to: str) -> str:
 
 def with_units(field: str, value: object) -> object:
     """The cases have the milliseconds of the contract."""
-    if isinstance(value, dict):
-        return {name: with_units(name, each) for name, each in value.items()}
-    return f"{value}ms" if field in ("execution_timeout", "delay") and isinstance(value, int) and value > 0 else value
+    return f"{value}ms" if field == "execution_timeout" and isinstance(value, int) and value > 0 else value
 
 
 def verdict(field: str, value: object) -> str:
