@@ -63,6 +63,11 @@ export interface Admit {
   replaceOnExist: boolean;
   /** Whether it is a duplicate even while the instance of its task runs. */
   ignoreOnExist?: true | undefined;
+  /**
+   * Whether it waits behind all live instances of its task, instead of being a duplicate. They then run in the order of
+   * their arrival, and the last one counts as the task's next instance.
+   */
+  waitsInLine?: true | undefined;
   /** Whether it is refused if it would replace a job of another type, or be its duplicate. */
   sameTypeOnly?: true | undefined;
   /** Whether the job comes from a FailStore. Then it replaces a waiting instance only if its own id is younger. */

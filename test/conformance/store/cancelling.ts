@@ -128,6 +128,31 @@ export function cancelling(fixture: () => StoreFixture): void {
     });
   });
 
+  it('runs a line of jobs in their order, without those that are cancelled', async () => {
+    const open = await opened();
+    const jobs = Array.from({ length: 6 }, () => admit({ waitsInLine: true }));
+    for (const job of jobs) await open.admitted(job);
+    const [first, second, third, fourth, fifth, last] = jobs.map(({ id }) => id);
+    expect(await open.one(admit())).toMatchObject({ result: 'duplicate', existingId: last });
+    for (const id of [third, last]) await open.one(cancel({ id }));
+    expect(await open.one(admit())).toMatchObject({ result: 'duplicate', existingId: fifth });
+    const waiting = await open.store.status.listInstances({ nodeGroup: '', taskId: '', states: ['WAITING'], limit: 9 });
+    expect(waiting.rows.map(({ id }) => id)).toEqual([fifth, fourth, second]);
+    const started: unknown[] = [];
+    for (const id of [first, second, fourth, fifth]) started.push((await open.one(cancel({ id }))).ready?.id);
+    expect(started).toEqual([second, fourth, fifth, undefined]);
+  });
+
+  it('cancels the whole line of a task, and owes each result', async () => {
+    const open = await opened();
+    const fields = { waitsInLine: true, needFeedback: true, submitNodeGroup: 'clients' } as const;
+    const jobs = Array.from({ length: 4 }, () => admit(fields));
+    for (const job of jobs) await open.admitted(job);
+    await open.one(cancel({ taskId: 'task' }));
+    const owed = await open.store.readFeedback('clients', allPartitions, 0, t0, 10);
+    expect(owed.map(({ id }) => id).toSorted()).toEqual(jobs.map(({ id }) => id).toSorted());
+  });
+
   it('cancels the current and the next job of a task', async () => {
     const open = await opened();
     const [current, next] = [admit(), admit()];

@@ -99,12 +99,12 @@ export function advance(
   { nodeGroup, key }: Row,
   now: number,
 ): { ready?: NewlyReady; waitingUntil?: number } {
-  const next = tables.tasks.get(taskKey({ nodeGroup, taskId: key }))?.next;
+  const [next, ...line] = tables.tasks.get(taskKey({ nodeGroup, taskId: key }))?.line ?? [];
   if (next === undefined) {
     tables.tasks.delete(taskKey({ nodeGroup, taskId: key }));
     return {};
   }
-  tables.tasks.set(taskKey({ nodeGroup, taskId: key }), { current: next, next: undefined });
+  tables.tasks.set(taskKey({ nodeGroup, taskId: key }), { current: next, line });
   return enqueueFreed(tables, next, now);
 }
 

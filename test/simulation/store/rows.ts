@@ -95,7 +95,8 @@ export type EndedSchedule = StoredSchedule & { readonly endedAt: number };
 /** The live instances of one task key. */
 export interface TaskRows {
   current: Row;
-  next: Row | undefined;
+  /** The blocked instances, oldest first. */
+  line: Row[];
 }
 
 /** A key that has own limits, spent starts, or a turn to come. */

@@ -36,7 +36,7 @@ export function enroll(tables: Tables, t: Enroll): EnrollOutcome {
   if (!tables.groups.has(t.nodeGroup)) tables.groups.set(t.nodeGroup, { partition: t.partition, limits: undefined });
   const oneShot = tables.tasks.get(taskKey(t));
   const schedule = tables.schedules.get(taskKey(t));
-  const existingId = (oneShot?.next ?? oneShot?.current ?? schedule)?.id;
+  const existingId = (oneShot?.line.at(-1) ?? oneShot?.current ?? schedule)?.id;
   if (existingId === undefined) {
     const row = newSchedule(++tables.lastSched, runsOf(tables, t).some(({ key }) => !isGuarded(key)) ? 2 : 1, t);
     tables.schedules.set(taskKey(t), row);
@@ -163,7 +163,7 @@ function makeRun(
   const row = newRun(tables, { ...schedule, policy: run.policy ?? schedule.policy }, at, run, run.job ?? schedule.job);
   row.kept = firstState(tables, run.runState);
   keep(tables, row);
-  tables.tasks.set(taskKey({ nodeGroup: row.nodeGroup, taskId: row.key }), { current: row, next: undefined });
+  tables.tasks.set(taskKey({ nodeGroup: row.nodeGroup, taskId: row.key }), { current: row, line: [] });
   if (from === undefined) Object.assign(schedule, { manualRuns: (schedule.manualRuns ?? 0) + 1, lastManualAt: at });
   if (run.counts && from !== undefined)
     Object.assign(schedule, {

@@ -116,15 +116,15 @@ function admit(tables: Tables, t: Admit): AdmitOutcome {
   if (schedule !== undefined) return ignore(tables, t, row, schedule.id);
   if (task === undefined) {
     keep(tables, row);
-    tables.tasks.set(taskKey(t), { current: row, next: undefined });
+    tables.tasks.set(taskKey(t), { current: row, line: [] });
     return { kind: 'admit', result: 'accepted', seq: row.seq, placement: place(tables, row, t) };
   }
-  if (task.next === undefined && keepsPlace(task.current) && !t.ignoreOnExist) {
+  if (t.waitsInLine || (task.line.length === 0 && keepsPlace(task.current) && !t.ignoreOnExist)) {
     keep(tables, row);
-    task.next = row;
+    task.line.push(row);
     return { kind: 'admit', result: 'accepted', seq: row.seq, placement: 'blocked' };
   }
-  const existing = task.next ?? task.current;
+  const existing = task.line.at(-1) ?? task.current;
   if (t.sameTypeOnly && existing.type !== t.type) return typeClash(t, existing);
   // A job from a FailStore comes late, so it does not replace a later submission.
   const replaces = t.replaceOnExist && !t.ignoreOnExist && !(t.fromFailStore === true && t.id < existing.id);
@@ -143,8 +143,8 @@ function admit(tables: Tables, t: Admit): AdmitOutcome {
     existingPlacement,
     ...limitDebounce(row, existing),
   } as const;
-  if (existing === task.next) {
-    task.next = row;
+  if (existing !== task.current) {
+    task.line = task.line.with(-1, row);
     return { ...outcome, placement: 'blocked' };
   }
   task.current = row;
@@ -284,9 +284,9 @@ function cancel(tables: Tables, t: Cancel): CancelOutcome {
 function cancelTask(tables: Tables, t: Cancel, named: Row | undefined, outcome: CancelOutcome): CancelOutcome {
   const task = tables.tasks.get(taskKey({ nodeGroup: t.nodeGroup, taskId: named?.key ?? t.taskId ?? '' }));
   if (task === undefined) return outcome;
-  if (task.next !== undefined && (named === undefined || named === task.next)) {
-    outcome.cancelled.push(cancelIdle(tables, task.next, t.at, t.as));
-    task.next = undefined;
+  for (const row of task.line.filter((each) => named === undefined || named === each)) {
+    outcome.cancelled.push(cancelIdle(tables, row, t.at, t.as));
+    task.line = task.line.filter((each) => each !== row);
     if (named !== undefined) return outcome;
   }
   const { current } = task;

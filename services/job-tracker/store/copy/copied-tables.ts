@@ -189,7 +189,7 @@ export const copiedTables: readonly CopiedTable[] = [
       'SELECT uuid(i.id), m.name, m.message_id, m.number, m.at, m.value FROM message m JOIN instance i ON i.seq = m.seq',
   },
   {
-    // The current instance of each task, and the next one, which is blocked behind it.
+    // The current instance of each task, and those that are blocked behind it.
     name: 'live',
     columns: [
       ['seq', 'bigint'],
@@ -225,7 +225,8 @@ export const copiedTables: readonly CopiedTable[] = [
         coalesce(r.attempts, w.attempts, 0), coalesce(r.retry_times, w.retry_times, 0), coalesce(r.lost_times, w.lost_times, 0),
         a.worker_id, a.fence, a.assigned_at, i.task_id, i.type, i.policy, s.is_asleep, s.has_unseen, s.last_save, s.signals, s.checkpoint,
         s.unseen, s.is_handed_over, s.due_by, s.signal_times, w.in_backoff
-      FROM task t JOIN instance i ON i.seq IN (t.seq, t.next_seq) ${ofGroup}
+      FROM task t CROSS JOIN instance i ON i.seq IN (SELECT t.seq UNION ALL SELECT t.next_seq
+        UNION ALL SELECT seq FROM task_line WHERE group_id = t.group_id AND task_id = t.task_id) ${ofGroup}
       LEFT JOIN ready r ON r.group_id = t.group_id AND r.priority = i.priority AND r.due_at = t.due_at AND r.seq = i.seq
       LEFT JOIN waiting w ON w.part = g.part AND w.due_at = t.due_at AND w.seq = i.seq
       LEFT JOIN run_state s ON s.seq = i.seq

@@ -27,6 +27,7 @@ export const admitRow = {
   is_client_id: 'boolean',
   replaces: 'boolean',
   ignores: 'boolean',
+  waits_in_line: 'boolean',
   is_same_type_only: 'boolean',
   is_from_failstore: 'boolean',
 } as const satisfies RowType;

@@ -38,6 +38,7 @@ export function admitRow(t: Admit, ord: number, names: BatchNames, jobOffset: nu
     is_client_id: t.clientId,
     replaces: t.replaceOnExist,
     ignores: t.ignoreOnExist === true,
+    waits_in_line: t.waitsInLine === true,
     is_same_type_only: t.sameTypeOnly === true,
     is_from_failstore: t.fromFailStore === true,
   };

@@ -24,6 +24,7 @@ CREATE TYPE own.admit AS (
   is_client_id boolean,
   replaces boolean,
   ignores boolean,
+  waits_in_line boolean,
   is_same_type_only boolean,
   is_from_failstore boolean
 );

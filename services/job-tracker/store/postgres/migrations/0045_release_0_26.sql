@@ -45,3 +45,10 @@ UPDATE lts.ended SET end_cause = lts.cause_of_message(message)
 UPDATE lts.attempt SET end_cause = lts.cause_of_message(message)
   WHERE outcome <> 1 AND coalesce(end_cause, 0) = 0 AND lts.cause_of_message(message) IS NOT NULL;
 DROP FUNCTION lts.cause_of_message;
+
+-- Several runs can be blocked behind the current one of a task.
+DROP INDEX lts.live_next;
+CREATE INDEX live_next ON lts.live (group_id, task_id) WHERE state = 0;
+
+-- Failure handlers were stored with `undoes: false` if they stated nothing.
+UPDATE lts.catalog SET body = replace(body, ',"undoes":false', '') WHERE kind = 'handler';

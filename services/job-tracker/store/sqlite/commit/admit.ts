@@ -15,7 +15,7 @@ import { enqueue, factsOf, marksOf, noCounts, type WriterState } from './writer-
 import { addState } from './run-states.js';
 
 /**
- * Accepts a job (step 1). A known id gets its first answer again. A task has at most one current and one next instance,
+ * Accepts a job (step 1). A known id gets its first answer again. A task has at most one current instance,
  * and none beside a live schedule.
  */
 export function admit(w: WriterState, t: Admit): AdmitOutcome {
@@ -85,7 +85,8 @@ const replacedBy = (t: Admit) => ({
 /** Accepts a job whose task has a current instance. */
 function admitBeside(w: WriterState, t: Admit, seq: number, facts: Facts, task: TaskRow): AdmitOutcome {
   const isRunning = w.sql.executing.get(task.seq) !== undefined || marksOf(w, task.seq)?.isHandedOver;
-  if (task.nextSeq === null && isRunning && !t.ignoreOnExist) {
+  if (t.waitsInLine || (task.nextSeq === null && isRunning && !t.ignoreOnExist)) {
+    if (task.nextSeq !== null) w.sql.addToLine.run(facts.groupId, t.taskId, task.nextSeq);
     w.sql.setNext.run(seq, facts.groupId, t.taskId);
     return { kind: 'admit', result: 'accepted', seq, placement: 'blocked' };
   }

@@ -31,14 +31,16 @@ function cancelInstance(w: WriterState, t: Cancel, id: string, groupId: number, 
   const task = w.sql.task.get(groupId, facts.taskId);
   // The id of a live schedule names no instance.
   if (task === undefined) return;
-  if (task.nextSeq === found.seq) cancelNext(w, t, found.seq, outcome);
-  else cancelCurrent(w, t, task, outcome);
+  if (task.seq === found.seq) cancelCurrent(w, t, task, outcome);
+  else if ([task.nextSeq, ...w.sql.line.all(groupId, facts.taskId)].includes(found.seq))
+    cancelNext(w, t, found.seq, outcome);
 }
 
 function cancelTask(w: WriterState, t: Cancel, taskId: string, groupId: number, outcome: CancelOutcome): void {
   const task = w.sql.task.get(groupId, taskId);
   if (task !== undefined) {
-    if (task.nextSeq !== null) cancelNext(w, t, task.nextSeq, outcome);
+    if (task.nextSeq !== null)
+      for (const seq of [...w.sql.line.all(groupId, taskId), task.nextSeq]) cancelNext(w, t, seq, outcome);
     cancelCurrent(w, t, task, outcome);
   }
   const schedule = scheduleOf(w, groupId, taskId);

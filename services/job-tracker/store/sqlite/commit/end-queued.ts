@@ -33,9 +33,14 @@ export function endCurrent(
   return record(w, seq, facts, leaveQueue(w, seq, where), counts, end);
 }
 
-/** Ends the next instance of a task. */
+/** Ends a blocked instance of a task. If it was the last in the line, the one before it becomes that. */
 export function endNext(w: WriterState, seq: number, facts: Facts, end: QueuedEnd): EndedQueued<'blocked'> {
-  w.sql.setNext.run(null, facts.groupId, facts.taskId);
+  const { groupId, taskId } = facts;
+  if (w.sql.leaveLine.run(groupId, taskId, seq).changes === 0) {
+    const last = w.sql.line.all(groupId, taskId).at(-1) ?? null;
+    w.sql.leaveLine.run(groupId, taskId, last);
+    w.sql.setNext.run(last, groupId, taskId);
+  }
   return record(w, seq, facts, 'blocked', noCounts, end);
 }
 

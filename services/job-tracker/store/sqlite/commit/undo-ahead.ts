@@ -2,6 +2,7 @@ import type { Database } from 'better-sqlite3';
 import { heldUntil } from '../../schedule-store.js';
 import { setBackTo } from '../../ran-record.js';
 import type { WriterState } from './writer-state.js';
+import { blockedRuns } from '../blocked-runs.js';
 
 interface Retry {
   seq: number;
@@ -52,7 +53,7 @@ const dueAtOnce = [
      AND seq IN (SELECT seq FROM ready WHERE group_id IN ${groups} AND due_at > @now)`,
   `UPDATE ready SET due_at = @now WHERE group_id IN ${groups} AND due_at > @now`,
   `UPDATE instance SET due_at = @now WHERE due_at > @now AND due_at <= created_at
-     AND seq IN (SELECT next_seq FROM task INDEXED BY task_blocked WHERE group_id IN ${groups} AND next_seq IS NOT NULL)`,
+     AND seq IN (SELECT seq FROM ${blockedRuns} WHERE group_id IN ${groups})`,
   `UPDATE limit_key SET wake_at = 0 WHERE part = @partition AND wake_at > @now AND wake_at < ${heldUntil}`,
   'UPDATE feedback SET next_at = @now WHERE next_at > @now AND @partition >= 0',
   `UPDATE executing SET assigned_at = @now WHERE assigned_at > @now

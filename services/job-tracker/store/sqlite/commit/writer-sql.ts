@@ -58,6 +58,11 @@ export function prepareWriterSql(db: Database): WriterSql {
       'SELECT seq, due_at AS dueAt, next_seq AS nextSeq FROM task WHERE group_id = ? AND task_id = ?',
     ),
     setNext: run('UPDATE task SET next_seq = ? WHERE group_id = ? AND task_id = ?'),
+    addToLine: run('INSERT INTO task_line (group_id, task_id, seq) VALUES (?, ?, ?)'),
+    leaveLine: run('DELETE FROM task_line WHERE group_id = ? AND task_id = ? AND seq = ?'),
+    line: db
+      .prepare<[number, string], number>('SELECT seq FROM task_line WHERE group_id = ? AND task_id = ? ORDER BY seq')
+      .pluck(),
     setCurrent: run(
       'UPDATE task SET seq = ?, due_at = ?, next_seq = ?, limit_key = NULL WHERE group_id = ? AND task_id = ?',
     ),
@@ -155,6 +160,7 @@ export interface WriterSql extends Record<RunName, Statement<unknown[]>> {
   facts: Statement<[number], FactsRow>;
   runData: Statement<[number], RunData>;
   task: Statement<[number, string], TaskRow>;
+  line: Statement<[number, string], number>;
   readyCounts: Statement<[number, number, number, number], Counts>;
   waitingCounts: Statement<[number, number, number], Counts>;
   dueRows: Statement<[number, number, number], DueRow>;
@@ -176,6 +182,8 @@ type RunName =
   | 'removeInstance'
   | 'addTask'
   | 'setNext'
+  | 'addToLine'
+  | 'leaveLine'
   | 'setCurrent'
   | 'endTask'
   | 'addReady'

@@ -160,13 +160,15 @@ export interface Freed {
   waitingUntil?: number | undefined;
 }
 
-/** Makes the next instance of a task current, if there is one, because the current one has ended. */
+/** Makes the first blocked instance of a task current, if there is one, because the current one has ended. */
 export function advanceTask(w: WriterState, groupId: number, taskId: string, partition: number, now: number): Freed {
   if (w.sql.endTask.run(groupId, taskId).changes > 0) return {};
-  const next = w.sql.task.get(groupId, taskId)?.nextSeq;
-  if (next === undefined || next === null) return {};
+  const last = w.sql.task.get(groupId, taskId)?.nextSeq;
+  if (last === undefined || last === null) return {};
+  const next = w.sql.line.get(groupId, taskId) ?? last;
+  if (next !== last) w.sql.leaveLine.run(groupId, taskId, next);
   const facts = freshFactsOf(w, next, partition);
   if (facts === undefined) throw new Error(`instance ${next} is next of its task but not stored`);
-  w.sql.setCurrent.run(next, facts.dueAt, null, groupId, taskId);
+  w.sql.setCurrent.run(next, facts.dueAt, next === last ? null : last, groupId, taskId);
   return enqueueFreed(w, next, facts, now, noCounts);
 }

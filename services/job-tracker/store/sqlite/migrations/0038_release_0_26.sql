@@ -22,3 +22,14 @@ CREATE TEMP TABLE found_cause AS
 UPDATE ended SET end_cause = f.cause FROM found_cause f WHERE f.attempt IS NULL AND ended.seq = f.seq;
 UPDATE attempt SET end_cause = f.cause FROM found_cause f WHERE attempt.seq = f.seq AND attempt.attempt = f.attempt;
 DROP TABLE found_cause;
+
+-- Blocked runs that wait ahead of task.next_seq, which is the last in the line of its task.
+CREATE TABLE task_line (
+  group_id INTEGER NOT NULL,
+  task_id TEXT NOT NULL,
+  seq INTEGER NOT NULL,
+  PRIMARY KEY (group_id, task_id, seq)
+) STRICT, WITHOUT ROWID;
+
+-- Failure handlers were stored with `undoes: false` if they stated nothing.
+UPDATE catalog SET body = replace(body, ',"undoes":false', '') WHERE kind = 'handler';

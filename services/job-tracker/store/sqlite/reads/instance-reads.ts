@@ -106,10 +106,11 @@ const statesSelect = `SELECT i.id, g.name AS nodeGroup, i.created_at AS createdA
 
 const jobsSelect = `SELECT coalesce(i.job, x'') FROM json_each(?) v LEFT JOIN instance i ON i.id = unhex(v.value, '-')`;
 
-/** Selects the current and the next instance of each task, in the order of the tasks of a group. */
+/** Selects the current and the blocked instances of each task, in the order of the tasks of a group. */
 const liveSelect = `SELECT ${columns}, NULL AS job, v.task_id AS taskKey
-  FROM (SELECT task_id, seq, next_seq FROM task WHERE group_id = (SELECT group_id FROM node_group WHERE name = @nodeGroup) AND task_id > @after
-    AND task_id < @before ORDER BY task_id LIMIT @limit) v CROSS JOIN instance i ON i.seq IN (v.seq, v.next_seq) ${joins} ORDER BY v.task_id, i.seq`;
+  FROM (SELECT group_id, task_id, seq, next_seq FROM task WHERE group_id = (SELECT group_id FROM node_group WHERE name = @nodeGroup) AND task_id > @after
+    AND task_id < @before ORDER BY task_id LIMIT @limit) v CROSS JOIN instance i ON i.seq IN (SELECT v.seq UNION ALL SELECT v.next_seq
+    UNION ALL SELECT seq FROM task_line WHERE group_id = v.group_id AND task_id = v.task_id) ${joins} ORDER BY v.task_id, i.seq`;
 
 const attemptColumns = `coalesce(k.node_id, '') AS worker, coalesce(k.incarnation, '') AS incarnation, a.fence, a.assigned_at AS assignedAt`;
 

@@ -18,6 +18,7 @@ import { demandSql } from './demand-sql.js';
 import { OwnerScheduleReads } from './owner-schedule-reads.js';
 import type { WriterState } from '../commit/writer-state.js';
 import { type LimitColumns, limitColumns, limitsOf } from '../../common/group-limit-columns.js';
+import { blockedRuns } from '../blocked-runs.js';
 
 interface ReadyData {
   seq: number;
@@ -102,7 +103,7 @@ export class OwnerReads {
       .pluck();
     this.#countBlocked = db
       .prepare<[number, number], number>(
-        'SELECT count(*) FROM (SELECT 1 FROM task INDEXED BY task_blocked WHERE group_id = ? AND next_seq IS NOT NULL LIMIT ?)',
+        `SELECT count(*) FROM (SELECT 1 FROM ${blockedRuns} WHERE group_id = ? LIMIT ?)`,
       )
       .pluck();
     this.#part = db.prepare<[number], number>('SELECT part FROM node_group WHERE group_id = ?').pluck();
@@ -122,7 +123,7 @@ export class OwnerReads {
            OR EXISTS (SELECT 1 FROM task INDEXED BY task_key WHERE group_id = g.group_id AND limit_key IS NOT NULL))`,
       ),
       blocked: db.prepare(
-        'SELECT group_id AS groupId, count(*) AS rows FROM task INDEXED BY task_blocked WHERE next_seq IS NOT NULL AND group_id IN (SELECT group_id FROM node_group WHERE part = ?) GROUP BY group_id',
+        `SELECT group_id AS groupId, count(*) AS rows FROM ${blockedRuns} WHERE group_id IN (SELECT group_id FROM node_group WHERE part = ?) GROUP BY group_id`,
       ),
     };
   }

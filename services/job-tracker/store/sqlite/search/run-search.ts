@@ -12,6 +12,7 @@ import {
   taskMark,
   unpackPlaces,
 } from './blocks.js';
+import { blockedRuns } from '../blocked-runs.js';
 
 /**
  * Matches the task itself and the runs of its schedule. See task-key.ts. Needs a row `i` of `instance` and the value
@@ -313,13 +314,7 @@ const queues = {
     due: 'due_at',
     along: 'time',
   },
-  // Without the hint, SQLite reads all tasks of a group by the primary key.
-  blocked: {
-    seq: 'next_seq',
-    rows: 'task INDEXED BY task_blocked WHERE next_seq IS NOT NULL',
-    due: '',
-    along: 'group',
-  },
+  blocked: { seq: 'seq', rows: `${blockedRuns} WHERE true`, due: '', along: 'group' },
 } as const;
 
 /** Condition for the blocks in which runs have ended within the times of a filter. */

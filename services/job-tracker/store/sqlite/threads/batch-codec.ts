@@ -96,7 +96,8 @@ export class BatchPacker {
             (t.replaceOnExist ? 4 : 0) |
             (t.fromFailStore ? 8 : 0) |
             (t.ignoreOnExist ? 16 : 0) |
-            (t.sameTypeOnly ? 32 : 0),
+            (t.sameTypeOnly ? 32 : 0) |
+            (t.waitsInLine ? 64 : 0),
         );
         this.job(t.job);
         this.start(t.start);
@@ -364,6 +365,7 @@ export class BatchReader {
       fromFailStore: (flags & 8) !== 0,
       ignoreOnExist: (flags & 16) !== 0 || undefined,
       sameTypeOnly: (flags & 32) !== 0 || undefined,
+      waitsInLine: (flags & 64) !== 0 || undefined,
       policy: policyOf(policy),
       start: this.start(),
       runState: this.state(),

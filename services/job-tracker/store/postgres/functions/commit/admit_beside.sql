@@ -8,7 +8,7 @@ DECLARE
   v_may_start CONSTANT boolean := a.fence IS NOT NULL AND p_is_refused IS NOT TRUE AND (a.limit_key IS NULL OR a.due_at <= a.created_at);
   v_client int;
   v_schedule lts.schedule;
-  -- The next instance of the task, or else its current one.
+  -- The last blocked instance of the task, or else its current one.
   v_old lts.live;
   v_is_running boolean;
   v_replaces boolean;
@@ -26,7 +26,7 @@ BEGIN
   SELECT client_id INTO STRICT v_client FROM lts.instance WHERE id = a.id;
 
   SELECT * INTO v_schedule FROM lts.schedule WHERE group_id = v_group AND task_id = a.task_id;
-  SELECT * INTO v_old FROM lts.live WHERE group_id = v_group AND task_id = a.task_id AND state = ${BLOCKED};
+  SELECT * INTO v_old FROM lts.live WHERE group_id = v_group AND task_id = a.task_id AND state = ${BLOCKED} ORDER BY seq + 0 DESC LIMIT 1;
   IF NOT FOUND THEN
     SELECT * INTO v_old FROM lts.live WHERE group_id = v_group AND task_id = a.task_id AND state > ${BLOCKED};
   END IF;
@@ -48,8 +48,8 @@ BEGIN
   v_state := CASE WHEN a.due_at > a.created_at THEN ${WAITING} WHEN v_may_start THEN ${EXECUTING} WHEN a.limit_key IS NOT NULL THEN ${WAITING} ELSE ${READY} END;
   v_due_at := CASE WHEN a.due_at <= a.created_at AND v_state = ${WAITING} THEN own.held_by_key() ELSE a.due_at END;
 
-  IF v_schedule.sched IS NULL AND (v_old.seq IS NULL OR (v_is_running AND NOT a.ignores)) THEN
-    -- The task is free, or its current instance runs and nothing waits behind it yet.
+  IF v_schedule.sched IS NULL AND (v_old.seq IS NULL OR a.waits_in_line OR (v_is_running AND NOT a.ignores)) THEN
+    -- The task is free, the admit waits in line, or the current instance runs and nothing waits behind it yet.
     IF v_old.seq IS NOT NULL THEN
       v_state := ${BLOCKED};
       v_due_at := a.due_at;

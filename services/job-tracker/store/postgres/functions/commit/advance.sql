@@ -1,4 +1,4 @@
--- Replaces the current instances of these tasks, which ended at these times, by the next ones, where there are some.
+-- Replaces the current instances of these tasks, which ended at these times, by the first blocked ones, where there are some.
 CREATE FUNCTION own.advance(p_ords int[], p_groups int[], p_tasks text[], p_ats bigint[]) RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
 DECLARE
   v_ords int[];
@@ -11,7 +11,7 @@ BEGIN
   END IF;
   WITH freed AS (
     SELECT k, n.ctid AS at, n.due_at FROM generate_subscripts(p_ords, 1) k,
-      LATERAL (SELECT ctid, due_at FROM lts.live WHERE group_id = p_groups[k] AND task_id = p_tasks[k] AND state = ${BLOCKED} OFFSET 0) n
+      LATERAL (SELECT ctid, due_at FROM lts.live WHERE group_id = p_groups[k] AND task_id = p_tasks[k] AND state = ${BLOCKED} ORDER BY seq + 0 LIMIT 1) n
   ), moved AS (
     UPDATE lts.live l SET state = CASE WHEN f.due_at <= p_ats[f.k] THEN ${READY} ELSE ${WAITING} END FROM freed f WHERE l.ctid = f.at
     RETURNING p_ords[f.k] AS ord, l.seq, l.state, l.due_at

@@ -1,4 +1,4 @@
--- Cancels one instance (p_id), or the next and the current one of a task with its schedule and all its runs. With a
+-- Cancels one instance (p_id), or the blocked and the current ones of a task with its schedule and all its runs. With a
 -- state, only instances that do not run are ended, with that state, message and cause.
 CREATE FUNCTION own.cancel(
   p_ord int, p_part int, p_group int, p_id uuid, p_task text, p_at bigint, p_owed bigint, p_state int DEFAULT NULL, p_message text DEFAULT NULL, p_cause int DEFAULT NULL
@@ -7,6 +7,7 @@ DECLARE
   v_task text := p_task;
   v_live lts.live;
   v_schedule record;
+  v_owed bigint := p_owed;
 BEGIN
   IF p_id IS NOT NULL THEN
     SELECT i.task_id INTO v_task FROM lts.instance i, lts.node_group g WHERE i.id = p_id AND i.group_id = p_group AND i.answer < ${ANSWER_DUPLICATE} AND g.group_id = p_group AND g.part = p_part;
@@ -14,13 +15,15 @@ BEGIN
       RETURN;
     END IF;
   END IF;
-  SELECT * INTO v_live FROM lts.live WHERE group_id = p_group AND task_id = v_task AND state = ${BLOCKED} AND part = p_part;
-  IF FOUND AND (p_id IS NULL OR p_id = v_live.id) THEN
-    RETURN NEXT own.cancel_waiting(v_live, p_ord, p_at, p_owed, p_state, p_message, p_cause);
+  FOR v_live IN
+    SELECT * FROM lts.live WHERE group_id = p_group AND task_id = v_task AND state = ${BLOCKED} AND part = p_part AND (p_id IS NULL OR p_id = id) ORDER BY seq + 0
+  LOOP
+    RETURN NEXT own.cancel_waiting(v_live, p_ord, p_at, coalesce(v_owed, nextval('lts.commits') * 8192), p_state, p_message, p_cause);
     IF p_id IS NOT NULL THEN
       RETURN;
     END IF;
-  END IF;
+    v_owed := NULL;
+  END LOOP;
   SELECT * INTO v_live FROM lts.live WHERE group_id = p_group AND task_id = v_task AND state > ${BLOCKED} AND part = p_part;
   IF NOT FOUND OR (p_id IS NOT NULL AND p_id <> v_live.id) THEN
     IF p_id IS NOT NULL THEN

@@ -10,8 +10,8 @@ BEGIN
     RETURN v_repeated;
   END IF;
   SELECT id INTO v_existing FROM (
-    SELECT id, state FROM lts.live WHERE group_id = p_group AND task_id = e.task_id AND state = ${BLOCKED}
-    UNION ALL SELECT id, state FROM lts.live WHERE group_id = p_group AND task_id = e.task_id AND state > ${BLOCKED}) l ORDER BY state LIMIT 1;
+    SELECT id, state, seq FROM lts.live WHERE group_id = p_group AND task_id = e.task_id AND state = ${BLOCKED}
+    UNION ALL SELECT id, state, seq FROM lts.live WHERE group_id = p_group AND task_id = e.task_id AND state > ${BLOCKED}) l ORDER BY state, seq DESC LIMIT 1;
   SELECT * INTO v_old FROM lts.schedule WHERE group_id = p_group AND task_id = e.task_id;
   v_existing := coalesce(v_existing, v_old.id);
   IF v_old.sched IS NULL OR NOT e.replaces OR (e.is_from_failstore AND e.id < v_old.id) THEN
