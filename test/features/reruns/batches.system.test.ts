@@ -108,12 +108,16 @@ describe('names', () => {
     expect(await endOf(bank)).toMatch(/^FAILED .*belongs to batch measure/);
   });
 
-  it('the log warns of two different parts with one name, and not of equal ones', async () => {
-    const { stage, paid } = await start(({ runParts }) =>
-      runParts('pay', [...pays('a', 'a', 'b'), { name: 'b', type: 'pay', payload: 'c' }]),
+  it('two equal parts with one name run once', async () => {
+    const bank = await start(({ runParts }) => runParts('pay', pays('a', 'a', 'b')));
+    expect([bank.paid, await endOf(bank)]).toEqual([['a', 'b'], expect.stringMatching(/^SUCCEEDED/)]);
+  });
+
+  it('two different parts with one name fail the run', async () => {
+    const bank = await start(({ runParts }) =>
+      runParts('pay', [...pays('b'), { name: 'b', type: 'pay', payload: 'c' }]),
     );
-    expect(paid).toEqual(['a', 'b']);
-    expect(await stage.during(stage.client.logs(task))).toMatchObject([{ text: expect.stringContaining('named b') }]);
+    expect(await endOf(bank)).toMatch(/^FAILED .*part b was refused: two different parts/);
   });
 
   it.each<[string, Runner]>([

@@ -40,7 +40,7 @@ function requireOwnId(stored: InstanceRow | undefined, name: string, runId: stri
 }
 
 /**
- * Corrects the store's answer for a part of a batch: other content is no conflict. A part that `addParts` has stored
+ * Corrects the store's answer for a part of a batch: other content than in an earlier attempt is no conflict. A part that `addParts` has stored
  * joins the batch, which DUPLICATE_IGNORED tells the worker.
  *
  * @param run the current attempt of its run, if there is one
@@ -69,7 +69,10 @@ export async function answerByName(
   }
   if (member && batch?.joined.has(member)) return { instance_id: id, outcome: 'SUBMIT_OUTCOME_DUPLICATE_IGNORED' };
   if (!hasChanged) return answer;
-  const isTwice = index && member && member.rank >= index.firstNewRank;
-  const message = isTwice ? `two different parts are named ${partName}; only the first runs` : '';
-  return { instance_id: id, outcome: 'SUBMIT_OUTCOME_ACCEPTED', message };
+  if (index && member && member.rank >= index.firstNewRank)
+    throw new LtsError(
+      'INVALID_ARGUMENT',
+      'two different parts of its batch have that name; give each a name of its own',
+    );
+  return { instance_id: id, outcome: 'SUBMIT_OUTCOME_ACCEPTED' };
 }
