@@ -29,7 +29,7 @@ export function unpacked(value: CatalogValue__Output | null): { kind: NamedKind;
 }
 
 /** Checks an entry, and returns its value with all fields. Throws INVALID_ARGUMENT or CRON_INVALID. */
-export function checkedEntry(kind: NamedKind, name: unknown, given: Values): Values {
+export function checkedEntry(kind: NamedKind, name: unknown, { _undoes, ...given }: Values): Values {
   entryNameCheck(name, 'name');
   const value = withDefaults(kind, checkFields(given, kind.fields, ''));
   checkFields(value, kind.fields, '');
@@ -80,7 +80,7 @@ export function withSecretsKept(kind: NamedKind, value: Values, stored: Values |
 
 /** Returns the fields in which two values differ. */
 export function changedFields(before: Values, after: Values): string[] {
-  return Object.keys(after).filter((field) => !isDeepStrictEqual(before[field], after[field]));
+  return Object.keys({ ...after, ...before }).filter((field) => !isDeepStrictEqual(before[field], after[field]));
 }
 
 /** Returns the entries that a value names. */

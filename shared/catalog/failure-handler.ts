@@ -4,7 +4,7 @@ import { jobFields } from '../job/job-fields.js';
 import { groupCheck } from '../job/job-names.js';
 import type { CatalogKind } from './kind.js';
 
-export const failureHandler: CatalogKind<FailureHandler__Output> = {
+export const failureHandler: CatalogKind<Omit<FailureHandler__Output, '_undoes'>> = {
   list: 'failure_handlers',
   plural: 'failure handlers',
   maxEntries: 1_000,

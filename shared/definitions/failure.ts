@@ -19,8 +19,8 @@ export interface Failure {
   checkpoint?: string;
   /** The signals of the run, by name. */
   signals?: Record<string, string>;
-  /** Set if the handler is declared with `undoes`. */
-  undoes?: true;
+  /** What the handler states in `undoes`. */
+  undoes?: boolean;
 }
 
 /** Declares the job that follows each run which ends FAILED or LOST. */
@@ -30,6 +30,6 @@ export interface NewFailureHandler extends Pick<JobInput, 'max_retry_times' | 'r
   type: string;
   /** Type of the job that is started, in the same group. */
   handler_type: string;
-  /** Whether that job takes back work of the failed run, so that a retry that keeps work needs `force`. Default false. */
+  /** Whether that job takes back work of the failed run, so that a retry that keeps work needs `force`. If it is unset, such a retry needs `nothing_undone`. */
   undoes?: boolean;
 }

@@ -39,6 +39,7 @@ const triggerFields: Record<Exclude<keyof TriggerOnNodeRequest, '_payload'>, Fie
   scheduled_time: requestTime,
   unless_run_after: requestTime,
   sample: flag,
+  whole_period: flag,
 };
 
 const previewFields = {

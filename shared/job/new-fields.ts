@@ -185,7 +185,7 @@ export interface NewStep {
   for_each?: NewForEach | null;
   /** Runs the step only if the run fails, after all others, with their errors as inputs. The run still fails. */
   on_any_failure?: boolean;
-  /** Whether the step takes back earlier work, so that going on from the failure needs `force`. Default: only after a FAILURE edge. A list names the steps that it takes back, all of which must run again. */
+  /** Whether the step takes back earlier work, so that its workflow fails, and going on from the failure needs `force`. Every handler should state it. A list names the steps that it takes back, all of which must run again. */
   undoes?: boolean | string[];
   /** The list of `undoes`, under the name that it has in the contract. */
   undone_steps?: string[];

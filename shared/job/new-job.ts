@@ -28,7 +28,7 @@ export interface NewMisfirePolicy {
 
 /** Policy for a fire while earlier runs of the schedule are live: see BlockingPolicy in job.proto. */
 export interface NewBlockingPolicy {
-  /** Strategy for the fire. Default DISCARD_LATER; CONCURRENT with `rely_on_prev_cycle: false`. */
+  /** Strategy for the fire. Default DISCARD_LATER; SERIAL if each data period runs once; CONCURRENT with `rely_on_prev_cycle: false`. */
   strategy?: EnumName<'BLOCKING_STRATEGY', 'SERIAL' | 'DISCARD_LATER' | 'COVER_EARLY' | 'CONCURRENT'>;
   /**
    * SERIAL: maximum number of waiting runs, default 1. CONCURRENT: maximum number of concurrent runs, default

@@ -16,6 +16,7 @@ export async function dryTrigger(
     payload,
     ext_params: params = {},
     sample = false,
+    whole_period = false,
   } = trigger;
   const own_data = payload !== undefined || Object.keys(params).length > 0;
   const { plan, refusal } = await call('ScheduleService/PreviewTrigger', {
@@ -24,6 +25,7 @@ export async function dryTrigger(
     scheduled_time,
     own_data,
     sample,
+    whole_period,
   });
   if (refusal) throw new LtsError('NOT_CHANGEABLE', refusal);
   return { instance_id: '', waits: false, warnings: textsOf(plan), plan };

@@ -11,6 +11,8 @@ export const englishPlan: PlanWords = {
     REPEATS: 'REPEATS',
     UNKNOWN: 'UNKNOWN',
     CHANGED: 'CHANGED',
+    REJECTED: 'REJECTED',
+    UNDECLARED: 'UNDECLARED',
   },
   subjects: {
     run: '# whole run(s)',

@@ -3,6 +3,7 @@ import type { Rerun } from '../grpc/generated/lts/v1/Rerun.js';
 import type { Step } from '../grpc/generated/lts/v1/Step.js';
 import { orderSteps, withFollowers } from '../workflow/order-steps.js';
 import { type BegunStep, meetsEdge } from '../workflow/plan-steps.js';
+import { undoingSteps } from '../workflow/undoes.js';
 
 /**
  * The treatment of a step in a run that repeats another:
@@ -17,7 +18,7 @@ type Ends = ReadonlyMap<string, BegunStep>;
 /**
  * Decides which work of earlier runs a run keeps. The worker acts on it, the tracker checks it, and the console shows it.
  * A step runs if it failed or a user has named it, and so do those after a step that runs. But a failure stays if the
- * workflow has gone on from it, unless it is in `resumed_steps`.
+ * workflow has gone on from it without undoing work, unless it is in `resumed_steps`.
  * Steps that have never begun, and follow none that runs, are left out.
  *
  * @param begun the steps that have begun in the new run
@@ -45,6 +46,8 @@ export function planWorkflowRerun(
   const handled = new Set(
     passed.filter((edge) => edge.when === 'EDGE_WHEN_FAILURE' && wasMet(edge)).map(({ step }) => step),
   );
+  for (const name of [...undoingSteps(steps, earlier).values()].flat())
+    for (const tolerated of [followed, handled]) tolerated.delete(name);
   const isNew = new Set([...begun].filter((name) => !earlier.has(name)));
   for (const { name = '', after = [], any, optional, on_any_failure: onAnyFailure } of ordered) {
     const end = earlier.get(name)?.end;

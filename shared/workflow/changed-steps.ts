@@ -3,6 +3,7 @@ import { endCauseOf, type ReportedEnd } from '../job/ends/end-cause.js';
 import type { Rerun } from '../grpc/generated/lts/v1/Rerun.js';
 import type { Job } from '../grpc/generated/lts/v1/Job.js';
 import type { BegunStep } from './plan-steps.js';
+import { rejectionText } from './decision.js';
 
 /*
  * Changes by users to a running workflow are stored as parts of its run, beside its steps. The names of these parts
@@ -81,6 +82,8 @@ export interface StoredSteps<Part> {
   begun: ReadonlyMap<string, BegunStep>;
   /** The decisions of users, in this run and before it. */
   rerun: Required<Pick<Rerun, 'succeeded_steps' | 'skipped_steps'>>;
+  /** The rejection of each step that a user has marked or skipped all the same. */
+  overruled: Record<string, string>;
   /** Parts that hold the run, or have held it. */
   holds: readonly Part[];
   isHeld: boolean;
@@ -125,7 +128,13 @@ export function readSteps<P extends PartState>(parts: Iterable<P>, before?: Reru
     .map(([step, { part }]) => [step, part] as const)
     .filter(([, part]) => !isSkippedWait(part))
     .filter(([step, part]) => !replaced.has(step) || begunStep(part).end !== 'FAILED');
+  const rejections = new Map(Object.entries(before?.overruled ?? {}));
+  for (const [step, { part }] of newest) {
+    const text = replaced.has(step) ? rejectionText(part.message) : undefined;
+    if (text !== undefined) rejections.set(step, text);
+  }
   return {
+    overruled: Object.fromEntries([...rejections].filter(([step]) => replaced.has(step))),
     parts: new Map(found),
     begun: new Map([...recorded, ...found.map(([step, part]) => [step, begunStep(part)] as const)]),
     rerun,

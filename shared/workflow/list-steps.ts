@@ -20,7 +20,7 @@ export interface ListedStep {
   state: string;
   /** Id of the step's newest run. Empty if it has not begun. */
   instance_id: string;
-  /** Result or error of the step. */
+  /** Result or error of the step, or the rejection that a user has passed over. */
   message: string;
   /** Preceding steps for display, each with the awaited outcome unless that is success. */
   after: string[];
@@ -43,7 +43,8 @@ export async function listSteps(
     all.push(...page.instances);
     token = page.next_page_token;
   } while (token !== '');
-  const { parts, begun, rerun: decided } = readSteps(all, rerun);
+  const { parts, begun, rerun: decided, overruled } = readSteps(all, rerun);
+  const rejections = new Map(Object.entries(overruled));
   const { states, ends } = planSteps(workflow, begun, decided);
   const byName = new Map(workflow.steps.map((step) => [step.name, step]));
   const depths = new Map<string, number>();
@@ -57,7 +58,7 @@ export async function listSteps(
       name,
       state: part?.state.replace('INSTANCE_STATE_', '') ?? plannedStateName(state, step, run.ended_at > 0),
       instance_id: part?.instance_id ?? '',
-      message: part?.message ?? ends.get(name)?.result ?? '',
+      message: part?.message ?? ends.get(name)?.result ?? rejections.get(name) ?? '',
       after: afterTexts(step),
       depth,
     };

@@ -64,6 +64,7 @@ export const rerunCheck = message({
   succeeded_steps: stepNames,
   skipped_steps: stepNames,
   resumed_steps: stepNames,
+  overruled: inputsCheck,
 });
 
 /** Makes the check of a workflow, each member by itself, from the check of the job of a step. */

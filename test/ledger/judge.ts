@@ -40,9 +40,20 @@ export function* violations(application: Application, entries: readonly Entry[])
   for (const task of subjectsOf(entries, 'live')) yield `never ends: ${task}`;
   for (const task of subjectsOf(entries, 'noted'))
     if (countOf(entries, 'seen', task) === 0) yield `signal lost: ${task}`;
-  const [failed, alarms] = [subjectsOf(entries, 'failed'), subjectsOf(entries, 'alarm')];
+  const [failed, alarms] = [failuresWithoutUndo(entries), subjectsOf(entries, 'alarm')];
   if (failed.toSorted().join() !== alarms.toSorted().join())
     yield `failure handlers: ${alarms.length} for ${failed.length} failures`;
+}
+
+/** Returns the ids of the failed runs that get a failure handler: all but the workflows that have undone their work. */
+function failuresWithoutUndo(entries: readonly Entry[]): string[] {
+  const undone = new Set<string>();
+  let isLastEndUndone = false;
+  return entries.flatMap(({ kind, subject }) => {
+    if (kind === 'undone') undone.add(subject);
+    if (kind === 'ended') isLastEndUndone = undone.delete(subject);
+    return kind === 'failed' && !isLastEndUndone ? [subject] : [];
+  });
 }
 
 /** Lists the effects without which a work cannot have succeeded. */

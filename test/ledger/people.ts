@@ -97,7 +97,7 @@ export class People {
       retry: async () => last && this.#retry({ node_group: 'a', instance_id: last, from_start: true }),
       retryFailed: async () =>
         ledger.entries.some(({ subject }) => subject === last) &&
-        this.#retry({ node_group: 'a', instance_id: last ?? '', only_failed: true }),
+        this.#retry({ node_group: 'a', instance_id: last ?? '' }),
       retryFilter: async () => {
         // Whether an urgent job passes one that is retried just before it would depend on the timing.
         const key = { node_group: 'a', limit_key: 'ordered' };

@@ -1,4 +1,4 @@
-import { forceAdvice } from '../../../shared/errors/force-advice.js';
+import { adviceFor } from '../../../shared/errors/force-advice.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { forceReasonsOf, labelOf, type PlanRow } from '../../../shared/rerun/plan.js';
 import { describeRow } from '../../../shared/rerun/plan-words.js';
@@ -31,5 +31,7 @@ export async function throwWithPlan(
   const forceReasons = forceReasonsOf(plan);
   if (forceReasons.length === 0) throw error;
   printPlan(output, { plan });
-  throw new LtsError('NOT_CHANGEABLE', `refused for ${forceReasons.join(', ')}${forceAdvice}`, { forceReasons });
+  throw new LtsError('NOT_CHANGEABLE', `refused for ${forceReasons.join(', ')}${adviceFor(forceReasons)}`, {
+    forceReasons,
+  });
 }

@@ -44,7 +44,7 @@ export interface NewTrigger extends ScheduleName {
   instance_id?: string;
   /** The only worker that may run it. It must be connected, and fit the job's placement. */
   node_id?: string;
-  /** Parameters for this run, in place of all parameters of the job. */
+  /** Parameters for this run. It also gets the other parameters of the job. */
   ext_params?: Record<string, string>;
   /** Payload for this run: bytes, or a string that is sent as UTF-8. */
   payload?: Uint8Array | string;
@@ -52,8 +52,10 @@ export interface NewTrigger extends ScheduleName {
   scheduled_time?: number | Date;
   /** The data period to run, such as 2026-12, in place of `scheduled_time`. */
   period?: string;
-  /** Runs only the part of a period that `payload` or `ext_params` choose, and leaves the period open. */
+  /** Says that `payload` or `ext_params` select only some data of the period, so the run does not change its state. */
   sample?: boolean;
+  /** Says that they are for the whole period. A schedule that runs each period once needs this or `sample` with them. */
+  whole_period?: boolean;
   /** Rejects with VERSION_CONFLICT if the schedule has a run that was created after this time. */
   unless_run_after?: number | Date;
   /** Returns the plan, and starts no run. */

@@ -8,6 +8,9 @@ import type { PlanRow__Output } from '../../../shared/grpc/generated/lts/v1/Plan
 import { type CallDeps, callOwner } from '../discover/call-owner.js';
 import { checkJobName, checkRequest, type JobName } from '../jobs/check-requests.js';
 import { readInstance } from '../jobs/wait-for-end.js';
+import type { Consent } from '../../../shared/errors/force-advice.js';
+
+const consentFields = { force: flag, nothing_undone: flag };
 
 /** Timeout of one call. The tracker reads all steps of the run for it. */
 const callTimeoutMs = 10_000;
@@ -67,16 +70,15 @@ export class Workflows {
   }
 
   /**
-   * Runs a failed step again, revokes an earlier decision about it, and returns the plan. `force` and `dry_run` are those
+   * Runs a failed step again, revokes an earlier decision about it, and returns the plan. The options are those
    * of `lts step retry`.
    */
-  async retryStep(
-    run: JobName,
-    step: string,
-    options: { force?: boolean; dry_run?: boolean } = {},
-  ): Promise<StepRetry> {
+  async retryStep(run: JobName, step: string, options: Consent & { dry_run?: boolean } = {}): Promise<StepRetry> {
     stepNameCheck(step, 'step');
-    const { dry_run: isDryRun, ...checked }: typeof options = checkRequest(options, { force: flag, dry_run: flag });
+    const { dry_run: isDryRun, ...checked }: typeof options = checkRequest(options, {
+      ...consentFields,
+      dry_run: flag,
+    });
     const request = { ...checked, step, ...(await this.#find(run)) };
     const { plan } = await (isDryRun
       ? callOwner(this.#deps, 'JobService/PreviewStepRetry', request, callTimeoutMs)
@@ -85,12 +87,12 @@ export class Workflows {
   }
 
   /** Marks a step that has failed or not begun as succeeded, without a result. */
-  succeedStep(run: JobName, step: string, options: { force?: boolean } = {}): Promise<void> {
+  succeedStep(run: JobName, step: string, options: Consent = {}): Promise<void> {
     return this.#changeStep(run, 'WORKFLOW_CHANGE_STEP_SUCCEEDED', step, options);
   }
 
   /** Skips a step that has failed or not begun, and the steps that need its success. */
-  skipStep(run: JobName, step: string, options: { force?: boolean } = {}): Promise<void> {
+  skipStep(run: JobName, step: string, options: Consent = {}): Promise<void> {
     return this.#changeStep(run, 'WORKFLOW_CHANGE_SKIP_STEP', step, options);
   }
 
@@ -111,7 +113,7 @@ export class Workflows {
 
   async #changeStep(run: JobName, change: WorkflowChange, step: string, options: object): Promise<void> {
     stepNameCheck(step, 'step');
-    return this.#change(run, { ...checkRequest(options, { force: flag }), change, step });
+    return this.#change(run, { ...checkRequest(options, consentFields), change, step });
   }
 
   async #change(run: JobName, change: ChangeWorkflowRequest): Promise<void> {

@@ -86,7 +86,7 @@ describe('Admission', () => {
     const outcomes = [
       ...(await admission.submit([job], false)),
       ...(await admission.submit([job], true)),
-      await admission.rerun(job, newId(clock.now()), clock.now()),
+      await admission.rerun(job, { id: newId(clock.now()), dueAt: clock.now(), waitsInLine: false }),
     ].map(({ outcome, message = '' }) => `${outcome} ${message}`);
     expect(outcomes).toEqual([
       expect.stringMatching(/REJECTED trigger_time is 1700000000; that is in seconds/),

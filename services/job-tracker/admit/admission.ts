@@ -9,7 +9,7 @@ import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import { AdmitWriter, type AdmitWriterDeps } from './admit-writer.js';
 import { refusal, type Reply } from './answers.js';
 import type { HeldAdmits } from './held-admits.js';
-import { JobAdmission, type JobAdmissionDeps } from './job-admission.js';
+import { JobAdmission, type JobAdmissionDeps, type NewRerun } from './job-admission.js';
 import { PartAdmission, type PartAdmissionDeps } from './part-admission.js';
 import { KnownResults } from '../rerun/history/known-result.js';
 import { ScheduleAdmission, type ScheduleAdmissionDeps } from './schedule-admission.js';
@@ -88,16 +88,16 @@ export class Admission {
   }
 
   /**
-   * Admits the rerun of an ended run, under an id that is derived from that run. If its task has a live run, the rerun is
-   * ignored and leaves no trace, so that it can be requested again later. Throws as `submit` does.
+   * Admits the rerun of an ended run, under an id that is derived from that run. A rerun that is a duplicate
+   * leaves no trace, so that it can be requested again later. Throws as `submit` does.
    */
-  rerun(bytes: Buffer, id: string, dueAt: number): Promise<SubmitResult> {
+  rerun(bytes: Buffer, rerun: NewRerun): Promise<SubmitResult> {
     this.#requireRoom(bytes);
     return new Promise((resolve) => {
       try {
-        this.#jobs.admitRerun(bytes, id, dueAt, resolve);
+        this.#jobs.admitRerun(bytes, rerun, resolve);
       } catch (error) {
-        resolve(refusal(id, toLtsError(error)));
+        resolve(refusal(rerun.id, toLtsError(error)));
       }
     });
   }

@@ -27,6 +27,13 @@ export interface JobAdmissionDeps {
   clock: Clock;
 }
 
+export interface NewRerun {
+  id: string;
+  dueAt: number;
+  /** See `Admit.waitsInLine`. */
+  waitsInLine: boolean;
+}
+
 /** Admits single jobs, within the backlog limit of their group. A plain job reaches the pipeline without any wait. */
 export class JobAdmission {
   readonly #deps: JobAdmissionDeps;
@@ -68,7 +75,7 @@ export class JobAdmission {
   }
 
   /** See `Admission.rerun`. Throws LtsError. */
-  admitRerun(bytes: Buffer, id: string, dueAt: number, reply: Reply): void {
+  admitRerun(bytes: Buffer, { id, dueAt, waitsInLine }: NewRerun, reply: Reply): void {
     const { groups, ownership, backlog, checkId, clock } = this.#deps;
     const now = clock.now();
     const job = readJob(bytes, true);
@@ -79,6 +86,7 @@ export class JobAdmission {
       dueAt: dueAt + waitMsOf(job),
       clientId: false,
       replaceOnExist: false,
+      waitsInLine: waitsInLine || undefined,
     };
     const group = groups.group(job.node_group, partition);
     if (backlog.room(group) <= 0) throw backlog.refusal(group);

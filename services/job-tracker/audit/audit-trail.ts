@@ -23,6 +23,7 @@ import type { WithStatus } from '../store/status-store.js';
 import type { UserStore } from '../store/user-store.js';
 import type { RecordedChange } from '../catalog/applied.js';
 import type { CatalogRequests } from '../catalog/catalog-requests.js';
+import { unchangedCalls } from './unchanged-calls.js';
 
 /** The reads that fetch a user's state before a change. */
 export type FormerUsers = Pick<UserStore, 'findUser' | 'listSessions'>;
@@ -74,7 +75,7 @@ export class AuditTrail {
       : record.nodeGroup;
     return Promise.all([this.#oldValue(record, request), group]).then(([oldValue, nodeGroup]) => async (error) => {
       if (error?.reason === 'NOT_PERMITTED') this.refused(call, error);
-      else if (error !== undefined || !rpcAt(call.getPath())?.recordsItself)
+      else if (error !== undefined || !(rpcAt(call.getPath())?.recordsItself || unchangedCalls.has(call)))
         await this.append([{ ...withOutcome(record, error, clock.now()), nodeGroup, oldValue }]);
     });
   };

@@ -166,7 +166,8 @@ export class FailureHandlers {
     const handle = async (run: InstanceRow): Promise<void> => {
       const type = [run.type, '*'].find((each) => (since.get(each) ?? Infinity) <= run.endedAt);
       const handler = handlers.get(type ?? '')?.value;
-      if (!handler || progress.done.has(run.id)) return;
+      // A handler could undo the same work a second time.
+      if (!handler || run.endCause === 'END_CAUSE_UNDONE' || progress.done.has(run.id)) return;
       if (await this.#admit(run, handler)) admitted++;
       progress.done.set(run.id, run.endedAt);
     };
@@ -212,7 +213,8 @@ export class FailureHandlers {
       message: run.message.slice(0, maxMessageLength),
       scheduled_time: run.scheduledAt,
       ...(await shownState(store, { id: run.id, runState })),
-      ...(handler.undoes && { undoes: true }),
+      ...(handler.type === '*' && { undoes: false }),
+      ...(typeof handler.undoes === 'boolean' && { undoes: handler.undoes }),
     };
     const { payload, content_type, ext_params, trace_parent, trace_state, limit_key } = job;
     const { node_group, handler_type: type, max_retry_times, retry_policy } = handler;

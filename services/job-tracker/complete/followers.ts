@@ -25,7 +25,7 @@ import {
   runPeriodOf,
 } from '../schedule/periods/run-periods.js';
 import { withFollowerId } from './follower-id.js';
-import { join, type Joined, type JoinStore, type Leader, newest, runsOnlyOnRequest } from './join.js';
+import { join, type Joined, type JoinStore, type Leader, newest } from './join.js';
 import { misnamedSchedule } from './misnamed-schedules.js';
 
 /** Number of schedules behind a follower from which the search for a data period goes no deeper. */
@@ -76,8 +76,7 @@ export class Followers {
       const period = periodOfRow(fields, { scheduledAt: row?.scheduledAt ?? 0, createdAt: scheduledAt });
       const leader = { id, taskId, scheduledAt, isManual, ...period };
       const missed: string[] = [];
-      const isHeld = leader.isSample && (await this.#awaitsOwnRun(nodeGroup, leader));
-      for (const task of isHeld ? [] : (run.policy.followers ?? [])) {
+      for (const task of leader.isSample ? [] : (run.policy.followers ?? [])) {
         const schedule = await store.status.findSchedule(nodeGroup, task);
         const follower = schedule?.job && decodeJob(schedule.job);
         const rule = follower && periodRuleOf(follower);
@@ -95,15 +94,6 @@ export class Followers {
     this.#last.set(nodeGroup, over);
     void over.then(() => this.#last.get(nodeGroup) === over && this.#last.delete(nodeGroup));
     return turn;
-  }
-
-  /** Whether the period of a sample still needs a success of its own, for which the followers wait. */
-  async #awaitsOwnRun(nodeGroup: string, { taskId, period }: Leader): Promise<boolean> {
-    const { store } = this.#ports;
-    const schedule = await store.status.findSchedule(nodeGroup, taskId);
-    const task = schedule ?? { nodeGroup, taskId };
-    const run = await newest(store, task, (each) => !each.isSample && each.period?.from === period?.from);
-    return run ? run.state !== 'SUCCEEDED' : !(await runsOnlyOnRequest(store, schedule));
   }
 
   async #start(leader: Leader, schedule: ScheduleRow): Promise<void> {

@@ -10,14 +10,12 @@ import {
   unitOf,
   unitOfPeriod,
 } from '../../../shared/calendar/data-period.js';
-import { findLeaders } from '../schedule/periods/find-leaders.js';
-import { neverAt } from '../../../shared/schedule/never.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { planFromText, timesWithoutBounds } from '../../../shared/schedule/schedule-plan.js';
 import { spreadOf } from '../../../shared/schedule/spread.js';
 import { zoneOf } from '../../../shared/schedule/zone.js';
 import { keptRuns, type LastRun, type RunPeriod, withPeriods } from '../schedule/periods/run-periods.js';
-import { newestRuns, runPages } from '../store/find-runs.js';
+import { runPages } from '../store/find-runs.js';
 import type { ScheduleRow } from '../store/schedule-store.js';
 import type { WithStatus } from '../store/status-store.js';
 
@@ -78,7 +76,6 @@ export async function join(
       isMatched && ((each) => keyOf(each) === keyOf(own)),
     );
     if (run?.state !== 'SUCCEEDED') return undefined;
-    if (run.isSample && !(await runsOnlyOnRequest(store, rows[i]))) return undefined;
     others.push(run);
     if (isMatched) inPeriod.push(run);
   }
@@ -92,11 +89,6 @@ export async function join(
     isByPeriod && ((each) => !each.isSample && unitAt(each) === unitAt(last)),
   );
   return isUsed ? undefined : { ids: [own, ...others].map(({ id }) => id).toSorted(), last, isByPeriod };
-}
-
-/** Whether neither times nor leaders start a schedule. Its samples then start followers, since no other run will. */
-export async function runsOnlyOnRequest(store: JoinStore, row: ScheduleRow | undefined): Promise<boolean> {
-  return row !== undefined && (row.nextAt ?? neverAt) === neverAt && (await findLeaders(store, row)).length === 0;
 }
 
 /** Whether the times of a schedule name a unit. One without times of its own can run for any. */
@@ -116,7 +108,7 @@ type Matches = ((run: Found) => boolean) | false;
 
 /**
  * Returns the newest run of a task that matches, also among those that its schedule keeps beyond the retention. A sample
- * matches only if no other run does.
+ * never matches.
  */
 export async function newest(
   store: JoinStore,
@@ -124,17 +116,11 @@ export async function newest(
   matches: Matches | ((run: Found) => Promise<boolean>),
 ): Promise<Found | undefined> {
   const filter = { nodeGroup, taskId, states: [] };
-  if (!matches) return (await newestRuns(store, filter, 1)).map(withNominal)[0];
-  let sample: Found | undefined;
-  const counts = async (run: Found): Promise<boolean> => {
-    if (!(await matches(run))) return false;
-    if (run.isSample) sample ??= run;
-    return !run.isSample;
-  };
-  for await (const rows of runPages(store, filter, pageRows))
+  const counts = async (run: Found): Promise<boolean> => !run.isSample && (!matches || matches(run));
+  for await (const rows of runPages(store, filter, matches ? pageRows : 1))
     for (const run of await withPeriods(store, rows)) if (await counts(run)) return run;
-  for (const run of await keptOf(store, { nodeGroup, taskId, sched })) if (await counts(run)) return run;
-  return sample;
+  for (const run of matches ? await keptOf(store, { nodeGroup, taskId, sched }) : []) if (await counts(run)) return run;
+  return undefined;
 }
 
 /** Whether the follower has been started since a time, so that it has used an end from then. */

@@ -26,6 +26,7 @@ import type { ShardLoads } from '../catalog/shard-loads.js';
 import { type BatchDeps, readBatch } from '../admit/batches/read-batch.js';
 import { eraseJobs, type EraseRequestDeps } from '../erase/erase-request.js';
 import { EarlierRuns } from '../manage/earlier-runs.js';
+import { unchangedCalls } from '../audit/unchanged-calls.js';
 
 export type JobDeps = RerunDeps &
   CancelManyDeps &
@@ -112,6 +113,7 @@ async function retryJobs(
     skipped,
     warnings = [],
   } = await rerunMany({ ...deps, checkStart: startCheckOf(call) }, request);
+  if (!answers.some(({ outcome }) => outcome === 'RETRY_OUTCOME_ACCEPTED')) unchangedCalls.add(call);
   const runs = await withListedPeriods(
     deps.store,
     answers.map(({ row }) => row),

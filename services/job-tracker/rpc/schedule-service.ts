@@ -48,6 +48,7 @@ import { listSchedules } from '../status/list-schedules.js';
 import { toLastRun, toPastSchedule, toSchedule } from '../status/schedule-views.js';
 import type { WithAudit } from '../store/audit-store.js';
 import type { WithStatus } from '../store/status-store.js';
+import { unchangedCalls } from '../audit/unchanged-calls.js';
 
 export interface ScheduleDeps extends BackfillDeps, DismissDeps, SkipDeps {
   schedules: ScheduleControl;
@@ -107,7 +108,8 @@ export function scheduleService(handlers: Handlers, deps: ScheduleDeps): Record<
     BackfillSchedule: (request, call) => {
       nameIn(request);
       deps.ownership.require(request.node_group);
-      return backfill({ ...deps, checkStart: startCheckOf(call) }, request);
+      unchangedCalls.add(call);
+      return backfill({ ...deps, checkStart: startCheckOf(call), onStart: () => unchangedCalls.delete(call) }, request);
     },
     ListScheduleVersions: (request) => {
       nameIn(request);
@@ -162,8 +164,8 @@ function previewTrigger(
   { own_data: hasOwnData, ...request }: ReceivedOf<'ScheduleService/PreviewTrigger'>,
 ): Promise<ReplyOf<'ScheduleService/PreviewTrigger'>> {
   checkTrigger(request);
-  const { scheduled_time: scheduledTime, sample: wantsSample } = request;
-  return schedules.previewTrigger(nameIn(request), { scheduledTime, hasOwnData, wantsSample });
+  const { scheduled_time: scheduledTime, sample: isSample, whole_period: isWhole } = request;
+  return schedules.previewTrigger(nameIn(request), { scheduledTime, hasOwnData, isSample, isWhole });
 }
 
 async function showSchedule(
@@ -287,8 +289,10 @@ async function trigger(
     scheduledTime,
     isByUser: true,
     isSample: request.sample,
+    isWhole: request.whole_period,
     unlessRunAfter: request.unless_run_after,
     pin: node_id === undefined ? null : { node_id, process_id: '' },
   });
+  if (run.isResent) unchangedCalls.add(call);
   return { instance_id: run.instanceId, waits: run.waits, warnings: textsOf(run.plan ?? []), plan: run.plan ?? [] };
 }

@@ -40,6 +40,8 @@ export interface DueSchedule {
   hasLedger?: boolean;
   /** Whether a time waits for the live runs whatever the blocking policy, so that its period is not lost. */
   isQueued?: (time: number) => boolean;
+  /** Whether a time that finds no room is MISSED instead of DISCARDED, so that its period opens. */
+  isOwed?: boolean;
   /** A time that a user has asked to skip. */
   skippedTime?: number | undefined;
 }
@@ -213,11 +215,13 @@ class Decision {
   #missed: FireDecision['missed'];
   readonly #newId: () => string;
   readonly #isQueued: DueSchedule['isQueued'];
+  readonly #isOwed: boolean;
   readonly #skippedTime: number | undefined;
 
-  constructor({ row, plan, live, backlog, isQueued, skippedTime }: DueSchedule, newId: () => string) {
+  constructor({ row, plan, live, backlog, isQueued, isOwed = false, skippedTime }: DueSchedule, newId: () => string) {
     this.#taskId = row.taskId;
     this.#isQueued = isQueued;
+    this.#isOwed = isOwed;
     this.#skippedTime = skippedTime;
     this.#plan = plan;
     this.#guarded = isGuardedPlan(plan);
@@ -288,6 +292,11 @@ class Decision {
     this.#pass('MISSED', time, message, this.#newId());
   }
 
+  #drop(time: number, message: string, id: string): void {
+    if (this.#isOwed && this.#plan.blocking.strategy !== 'DISCARD_LATER') this.#miss(time, `missed: ${message}`);
+    else this.#pass('DISCARDED', time, message, id);
+  }
+
   #pass(state: PassedTime['state'], scheduledAt: number, message: string, id: string): void {
     this.#passed.push({ id, taskKey: this.#key(scheduledAt), scheduledAt, state, message });
   }
@@ -297,7 +306,7 @@ class Decision {
     const { blocking } = this.#plan;
     if (time === this.#skippedTime) return this.#pass('DISCARDED', time, 'skipped on request', id);
     // A schedule that limits its runs cannot fill the backlog.
-    if (!this.#guarded && this.#backlog.room <= 0) return this.#pass('DISCARDED', time, this.#backlog.full, id);
+    if (!this.#guarded && this.#backlog.room <= 0) return this.#drop(time, this.#backlog.full, id);
     const taskKey = this.#key(time);
     // An earlier schedule of the task may have left it, if the clock was set back since. The store would refuse the fire.
     const same = this.#live.find((run) => run.taskKey === taskKey);
@@ -307,7 +316,7 @@ class Decision {
       this.#live,
       { id, scheduledAt: time },
     );
-    if (decision.does === 'discard') return this.#pass('DISCARDED', time, decision.message, id);
+    if (decision.does === 'discard') return this.#drop(time, decision.message, id);
     if (decision.does === 'hold') for (const each of decision.giveWay) this.#giveWayTo(each, { id, scheduledAt: time });
     // There is nothing to wait for if this fire has covered all live runs.
     const held = decision.does === 'hold' && this.#live.length >= blocking.limit;

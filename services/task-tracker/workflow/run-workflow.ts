@@ -31,7 +31,7 @@ import type { RunnerContext } from '../run/runner.js';
 import { type Item, jobOfStep, keysOfSteps } from './step-job.js';
 import { runElsewhere, stepToPassOn } from './run-elsewhere.js';
 import { type EarlierWork, partsOf, readEarlierWork } from './earlier-work.js';
-import { resultOf, resultOfItems } from './workflow-result.js';
+import { isUndone, resultOf, resultOfItems } from './workflow-result.js';
 import type { Timer } from '../../../shared/time/clock.js';
 import { suffixesOf } from '../../../shared/workflow/item-signals.js';
 import { planWorkflowRerun } from '../../../shared/rerun/plan-workflow.js';
@@ -112,6 +112,7 @@ async function runSteps(context: WorkflowContext, job: Job__Output): Promise<unk
     const plan = await steps.run();
     if (plan.failures.some((name) => isForDeletedRun(plan.ends.get(name)?.cause)))
       noteCause(context.signal, 'END_CAUSE_EARLIER_RUN_DELETED');
+    else if (items === undefined && isUndone(plan, job)) noteCause(context.signal, 'END_CAUSE_UNDONE');
     return items === undefined ? resultOf(plan, job) : resultOfItems(plan);
   } finally {
     steps.close();

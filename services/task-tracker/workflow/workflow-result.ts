@@ -7,10 +7,11 @@ import { firstOf, maxErrorCharacters } from '../report/first-of.js';
 import { Outcome } from '../run/outcome.js';
 import { formatDuration } from '../../../shared/time/duration.js';
 import { timeoutPart } from '../../../shared/workflow/changed-steps.js';
+import { undoingSteps } from '../../../shared/workflow/undoes.js';
 
 /**
  * Returns the result of a workflow whose steps have ended: that of its last step, if there is only one. Otherwise the
- * number of steps, or the errors of those that failed it.
+ * number of steps, or the errors of those that failed it. It also fails if a step has undone work.
  */
 export function resultOf(plan: StepPlan, { workflow }: Pick<Job__Output, 'workflow'>): Outcome {
   const { states, ends } = plan;
@@ -20,6 +21,11 @@ export function resultOf(plan: StepPlan, { workflow }: Pick<Job__Output, 'workfl
     return Outcome.failed(plan.failures.length > 0 ? `${text}\n${failureOf(plan, 'steps').message}` : text);
   }
   if (plan.failures.length > 0) return failureOf(plan, 'steps');
+  const undoing = undoingSteps(steps, ends);
+  if (undoing.size > 0) {
+    const errors = errorsOf(plan, [...new Set([...undoing.values()].flat())]);
+    return Outcome.failed([`its work was undone by ${[...undoing.keys()].join(', ')}`, ...errors].join('\n'));
+  }
   const followed = new Set(steps.flatMap(({ after }) => after.map(({ step }) => step)));
   const last = steps.filter(
     ({ name, on_any_failure: onAnyFailure }) =>
@@ -49,12 +55,25 @@ export function resultOfItems(plan: StepPlan): Outcome {
   return Outcome.success(capText(list + mark, maxTextBytes, mark).text);
 }
 
-function failureOf({ states, ends, failures }: StepPlan, noun: 'steps' | 'items'): Outcome {
+/** Whether steps have undone work of a workflow, and all of them have succeeded. */
+export function isUndone({ ends }: StepPlan, { workflow }: Pick<Job__Output, 'workflow'>): boolean {
+  const names = [...undoingSteps(workflow?.steps ?? [], ends).keys()];
+  return names.length > 0 && names.every((name) => ends.get(name)?.end === 'SUCCEEDED');
+}
+
+function failureOf(plan: StepPlan, noun: 'steps' | 'items'): Outcome {
+  const { states, failures } = plan;
+  return Outcome.failed(
+    [`${failures.length} of ${states.size} ${noun} failed`, ...errorsOf(plan, failures)].join('\n'),
+  );
+}
+
+function errorsOf({ ends }: StepPlan, failures: readonly string[]): string[] {
   const named = failures.map((name) => {
     const [first = '', ...further] = (ends.get(name)?.result ?? '').split('\n');
     // The first line of a failed workflow or sharded job has only counts, so add the second.
     const line = /^\d+ of \d+ (steps|shards|items) failed/.test(first) ? [first, further[0]].join('; ') : first;
     return `${name}: ${line.slice(0, maxErrorCharacters)}`;
   });
-  return Outcome.failed([`${failures.length} of ${states.size} ${noun} failed`, ...firstOf(named)].join('\n'));
+  return firstOf(named);
 }

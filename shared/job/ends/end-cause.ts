@@ -22,6 +22,7 @@ export const endCauseNames: readonly EndCause__Output[] = [
   'END_CAUSE_WORKER_AWAY',
   'END_CAUSE_UNREADABLE_PAYLOAD',
   'END_CAUSE_STEP_BACKOFF',
+  'END_CAUSE_UNDONE',
 ];
 
 /** A run, an attempt, a result or a refusal, from the contract or a store. */

@@ -132,11 +132,17 @@ export function cancelling(fixture: () => StoreFixture): void {
     const open = await opened();
     const jobs = Array.from({ length: 6 }, () => admit({ waitsInLine: true }));
     for (const job of jobs) await open.admitted(job);
-    const [first, second, third, fourth, fifth, last] = jobs.map(({ id }) => id);
+    const [first = '', second = '', third = '', fourth = '', fifth = '', last = ''] = jobs.map(({ id }) => id);
     expect(await open.one(admit())).toMatchObject({ result: 'duplicate', existingId: last });
     for (const id of [third, last]) await open.one(cancel({ id }));
     expect(await open.one(admit())).toMatchObject({ result: 'duplicate', existingId: fifth });
-    const waiting = await open.store.status.listInstances({ nodeGroup: '', taskId: '', states: ['WAITING'], limit: 9 });
+    const waiting = await open.store.status.listInstances({
+      nodeGroup: '',
+      taskId: '',
+      states: ['WAITING'],
+      before: undefined,
+      limit: 9,
+    });
     expect(waiting.rows.map(({ id }) => id)).toEqual([fifth, fourth, second]);
     const started: unknown[] = [];
     for (const id of [first, second, fourth, fifth]) started.push((await open.one(cancel({ id }))).ready?.id);

@@ -32,7 +32,7 @@ it.each([
   const reply = await answerOf((answer) => startCall(openClient(Client, lts.address), call, Infinity, answer));
   await lts.advance('1h');
   expect(effects).toEqual(['charge 1']);
-  expect(reply).toMatchObject({ skipped: 1, warnings: [expect.stringContaining('--only-failed')] });
+  expect(reply).toMatchObject({ skipped: 1, warnings: [expect.stringContaining('lts job retry')] });
 });
 
 it.each<[string, (amount: string) => Flow['steps']]>([

@@ -111,10 +111,28 @@ it('refuses a retry from the start, which would get none of the messages, unless
   await stage.advance(5 * minuteMs);
   const run = { node_group: 'shop', instance_id: (await stage.during(client.get(task))).instance_id };
   broken.clear();
-  await expect(stage.during(client.retry(run))).rejects.toThrow(/none of its 3 messages.*--only-failed/);
-  await stage.during(client.retry({ ...run, force: true }));
+  await expect(stage.during(client.retry({ ...run, from_start: true }))).rejects.toThrow(/none of its 3 messages/);
+  await stage.during(client.retry({ ...run, from_start: true, force: true }));
   await stage.advance(5 * minuteMs);
   expect(mails).toEqual(['']);
+});
+
+it('retries the failed runs of a busy task behind its live run, and mails each event once', async () => {
+  const { stage, client, mails, broken, send } = await open();
+  for (const events of ['ab', 'cd']) {
+    broken.add(events[0] ?? '');
+    await send(events);
+    await stage.advance(2 * minuteMs);
+  }
+  broken.clear();
+  await send('efg');
+  const { jobs } = await stage.during(client.retry({ node_group: 'shop', states: ['FAILED'] }));
+  expect(jobs.map(({ outcome }) => outcome)).toEqual(['RETRY_OUTCOME_ACCEPTED', 'RETRY_OUTCOME_ACCEPTED']);
+  await stage.advance(1.5 * minuteMs);
+  await send('h');
+  await stage.advance(10 * minuteMs);
+  expect(mails.slice(0, 3)).toEqual(['ef', 'ab', 'cd']);
+  expect(mails.join('').split('').toSorted().join('')).toBe('abcdefgh');
 });
 
 it('fails a next run that receives nothing, so that an unknown name starts no further one', async () => {

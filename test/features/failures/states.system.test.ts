@@ -152,14 +152,14 @@ describe.each(sized(['sqlite'] as const, ['sqlite', 'postgres'] as const))('on %
       expect(await stateOf(failed)).toBe('REPAIRED');
     });
 
-    it('has its repaired failures run again by a filter with a warning, unless that skips them', async () => {
+    it('has its repaired failures skipped and named by a filter, unless that asks for them', async () => {
       await failOnce('recovered');
       await trigger('recovered');
       const runs = (): number => effects.filter((task) => task === 'recovered').length;
       const retry = 'job retry --group shop --task-id recovered';
-      await lts(`${retry} --skip-repaired`);
+      expect(await lts(retry)).toContain('its schedule has succeeded since');
       expect((await suite.client.list({ node_group: 'shop', task_id: 'recovered' })).instances).toHaveLength(2);
-      expect(await lts(retry)).toContain('--skip-repaired');
+      await lts(`${retry} --no-skip-repaired`);
       await eventually(() => runs() === 2);
     });
 

@@ -133,7 +133,7 @@ describe.each(['abort', 'kill'] as const)('the %s of the worker that has cut a j
   it.each([
     ['in before', 5, /^FAILED: .*before/, ['before']],
     ['between the hooks', 15, /^SUCCEEDED/, all],
-    ['in after', 25, /^FAILED: .*after.*--only-failed/, all],
+    ['in after', 25, /^FAILED: .*after.*lts job retry/, all],
   ])('%s calls no hook twice', async (_name, minutes, ending, expected) => {
     const { stage, effects, first, outcome } = await startSharded();
     await stage.advance(minutes * minuteMs);
@@ -192,17 +192,6 @@ describe('a worker that is killed in the wait, and missed only after the last sh
     await sharded.stage.advance(60 * minuteMs);
     expect([await sharded.outcome(), seen]).toEqual(['SUCCEEDED: booked', [{ batch: 7 }, 'half']]);
   });
-
-  it('may have called after if it could store no mark', async () => {
-    refuseSaves('UNSUPPORTED', () => true);
-    const sharded = await startSharded();
-    await killInWait(sharded);
-    await sharded.stage.advance(60 * minuteMs);
-    expect([await sharded.outcome(), sharded.effects]).toEqual([
-      expect.stringMatching(/^FAILED: .*after/),
-      ['before', 'shard', 'shard'],
-    ]);
-  });
 });
 
 it('a worker that knows no marks gets the checkpoint as the hook has saved it', async () => {
@@ -234,15 +223,6 @@ it.each(['UNSUPPORTED', 'ATTEMPT_OVER'] as const)('after is not called if its ma
   refuseSaves(reason, () => effects.includes('shard'));
   await stage.advance(60 * minuteMs);
   expect([await outcome(), effects]).toEqual([expect.stringMatching(/^FAILED/), ['before', 'shard', 'shard']]);
-});
-
-it('without marks, after is called if a shard has ended after the loss', async () => {
-  refuseSaves('UNSUPPORTED', () => true);
-  const { stage, effects, first, outcome } = await startSharded();
-  await stage.advance(15 * minuteMs);
-  await stage.kill(first);
-  await stage.advance(60 * minuteMs);
-  expect([await outcome(), effects]).toEqual([expect.stringMatching(/^SUCCEEDED/), all]);
 });
 
 it.each([10, 64 * 1024 - 2])('after is not called again if it has saved %i characters', async (length) => {

@@ -1,6 +1,7 @@
-/** A sample runs a named period for one customer, and leaves it open. */
-import { expect, it } from 'vitest';
+/** A run with its own data is a sample for one customer, which leaves its period open, or the run of the whole period. */
+import { describe, expect, it } from 'vitest';
 import type { PlayedScheduler } from '../../../services/embedded/test-scheduler.js';
+import type { TestScheduler } from '../../../services/embedded/testing.js';
 import { textsOf } from '../../../shared/rerun/plan.js';
 import { eventually } from '../../kit/eventually.js';
 import { played } from '../../kit/played.js';
@@ -25,21 +26,69 @@ async function billing() {
   await lts.advance('20d');
   broken.isSet = false;
   await lts.advance('35d');
-  return { lts, bills, schedules: lts.client.schedules };
+  return { lts, bills, broken, schedules: lts.client.schedules };
 }
 
-it.each([
-  [true, ['2090-11']],
-  [false, []],
-])('with sample: %s, a run for one customer leaves the open periods %j', async (sample, open) => {
-  const { lts, bills, schedules } = await billing();
-  expect((await schedules.get(name)).open_periods).toEqual(['2090-11']);
-  const { warnings } = await schedules.trigger({ ...november, sample });
-  expect(warnings.join()).toContain(sample ? 'which stays open' : 'only some of the data, add --sample');
+/** Runs November with the payload 7: by a trigger, or by a retry of its failed run. */
+async function runNovember(
+  { client }: TestScheduler,
+  way: 'trigger' | 'retry',
+  says: { sample?: true; whole_period?: true },
+): Promise<unknown> {
+  if (way === 'trigger') return client.schedules.trigger({ ...november, ...says });
+  const { instances } = await client.list({ ...name, states: ['FAILED'] });
+  return client.retry({ instance_id: instances[0]?.instance_id ?? '', payload: '7', ...says });
+}
+
+describe.each(['trigger', 'retry'] as const)('a %s with its own payload', (way) => {
+  it('is refused unless it says what the payload is for', async () => {
+    const { lts, bills } = await billing();
+    await expect(runNovember(lts, way, {})).rejects.toThrow(/--sample if .* --whole-period if/);
+    await lts.advance('5m');
+    expect(bills).toEqual(['2090-12 all']);
+  });
+
+  it('closes the period if it is for the whole period', async () => {
+    const { lts, bills, schedules } = await billing();
+    await runNovember(lts, way, { whole_period: true });
+    await lts.advance('5m');
+    await schedules.backfill({ ...name, period: '2090-11' });
+    await lts.advance('5m');
+    expect(bills).toEqual(['2090-12 all', '2090-11 7']);
+    // The JobTracker updates this list after the commit of the run's end.
+    await eventually(async () => (await schedules.get(name)).open_periods.length === 0);
+  });
+
+  it.each(['backfill', 'retry by filter'])('as a sample leaves the period and its failure to a %s', async (repair) => {
+    const { lts, bills, schedules } = await billing();
+    await runNovember(lts, way, { sample: true });
+    await lts.advance('5m');
+    expect((await schedules.get(name)).open_periods).toEqual(['2090-11']);
+    expect((await lts.client.list({ ...name, failure_state: 'OPEN' })).instances).toHaveLength(1);
+    await (repair === 'backfill' ? schedules.backfill({ ...name, period: '2090-11' }) : lts.client.retry(name));
+    await lts.advance('5m');
+    expect(bills).toEqual(['2090-12 all', '2090-11 7', '2090-11 all']);
+  });
+});
+
+it('a failed sample leaves an old period without a run to a backfill', async () => {
+  const { lts, bills, broken, schedules } = await billing();
+  broken.isSet = true;
+  await schedules.trigger({ ...name, period: '2090-06', payload: '7', sample: true });
   await lts.advance('5m');
-  expect(bills).toEqual(['2090-12 all', '2090-11 7']);
-  // The JobTracker updates this list after the commit of the run's end.
-  await eventually(async () => (await schedules.get(name)).open_periods.join() === open.join());
+  broken.isSet = false;
+  await schedules.backfill({ ...name, period: '2090-06' });
+  await lts.advance('5m');
+  expect(bills).toEqual(['2090-12 all', '2090-06 all']);
+});
+
+it('the parameters of a trigger are added to those of the schedule', async () => {
+  const seen: unknown[] = [];
+  const lts = await played({ workers: { shop: ({ job }) => void seen.push({ ...job.extParams }) } });
+  await lts.client.submit({ ...name, cron_expression: '@never', ext_params: { currency: 'EUR', customer: 'all' } });
+  await lts.client.schedules.trigger({ ...name, ext_params: { customer: 'acme' } });
+  await lts.advance('5m');
+  expect(seen).toEqual([{ currency: 'EUR', customer: 'acme' }]);
 });
 
 it.each([false, true])('a backfill with again: %s says that it runs a dismissed period', async (again) => {
@@ -61,14 +110,7 @@ it('refuses a sample that would do all the work, and one without periods', async
   );
   const plain = { ...name, task_id: 'plain' };
   await lts.client.submit({ ...plain, cron_expression: '@never' });
-  await expect(schedules.trigger({ ...plain, payload: '7', sample: true })).rejects.toThrow(
-    'a sample run has no meaning',
-  );
+  await expect(schedules.trigger({ ...plain, payload: '7', sample: true })).rejects.toThrow('--sample has no meaning');
   await lts.advance('5m');
   expect(bills).toEqual(['2090-12 all']);
-});
-
-it('names --sample to a run with its own data for a period that is done', async () => {
-  const { schedules } = await billing();
-  expect((await schedules.trigger({ ...november, period: '2090-12' })).warnings.join()).toContain('add --sample');
 });

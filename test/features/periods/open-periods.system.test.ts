@@ -115,7 +115,9 @@ describe('a backfill after the retention', () => {
     await office.submit(monthly(1));
     await failing(() => office.until('01-01T09:00'), office.failingLate);
     await office.until('01-01T10:50');
-    await failing(() => office.call('JobService/RetryJobs', { ...name, states: ['INSTANCE_STATE_FAILED'] }));
+    await failing(() =>
+      office.call('JobService/RetryJobs', { ...name, states: ['INSTANCE_STATE_FAILED'], from_start: true }),
+    );
     await purgeOn('01-01T12:30');
     expect([await backfill(), office.billed()]).toEqual([
       expect.stringContaining('finish the remaining work by hand'),

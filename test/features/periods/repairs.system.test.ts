@@ -78,7 +78,7 @@ it('a workflow does not repeat the work that a step has done alone before it fai
   const [bank, id] = await night({ workflow: { steps: [{ name: 's', job: shards }] } }, ['0', '1']);
   bank.broken.add('1');
   const alone = await bank.retry(await bank.part(id, 's'));
-  expect(await bank.refusalOf(id, onlyFailed)).toContain(`lts job retry ${alone.id} --only-failed`);
+  expect(await bank.refusalOf(id, onlyFailed)).toContain(`lts job retry ${alone.id}`);
 });
 
 it.each(['0', '1'])('a shard that failed at %s keeps its checkpoint through a retry alone', async (broken) => {
@@ -125,8 +125,8 @@ it.each([shards, flow(), { type: 'saving' }])(
   'a full retry that is cancelled at once loses no work: %j',
   async (job) => {
     const [bank, id] = await night(job, ['1']);
-    const mistake = await withdrawn(bank, async () => (await bank.retry(id)).id);
-    expect(await bank.refusalOf(mistake, onlyFailed)).toContain(`lts job retry ${id} --only-failed`);
+    const mistake = await withdrawn(bank, async () => (await bank.retry(id, { from_start: true })).id);
+    expect(await bank.refusalOf(mistake, onlyFailed)).toContain(`lts job retry ${id}`);
     const [first, second] = [await bank.retry(id, onlyFailed), await bank.retry(id, onlyFailed)];
     expect([bank.paid, second.id, await bank.stateOf(first.id)]).toEqual([['0', '1'], first.id, 'SUCCEEDED']);
   },
@@ -148,7 +148,7 @@ it('a backfill advises to finish a half-done run of an earlier backfill', async 
   const bank = await open(shards);
   bank.broken.add('1');
   await backfill(bank, 1);
-  expect((await backfill(bank, 1)).warnings).toEqual([expect.stringContaining('--only-failed')]);
+  expect((await backfill(bank, 1)).warnings).toEqual([expect.stringContaining('lts job retry')]);
 });
 
 it('a retry by filter takes a failure whose repair was cancelled', async () => {
@@ -245,7 +245,7 @@ it.each([shards, flow(), { type: 'batch' }, { type: 'durable' }, { type: 'hooked
     await backfill(bank);
     expect([bank.paid, await bank.stateOf(late.id)]).toEqual([['0'], 'FAILED']);
     expect(await bank.refusalOf(late.id, onlyFailed)).toContain('retention');
-    expect((await bank.retry(late.id)).paid.toSorted()).toEqual(['0', '1']);
+    expect((await bank.retry(late.id, { from_start: true })).paid.toSorted()).toEqual(['0', '1']);
   },
 );
 
@@ -262,7 +262,7 @@ it('a runner that has completed without seeing its cancel is repeated only by fo
 it('a full retry that is cancelled halfway goes on only by force', async () => {
   const [bank, id] = await night(shards, ['0']);
   bank.slow.add('1');
-  const mistake = await bank.retry(id);
+  const mistake = await bank.retry(id, { from_start: true });
   await bank.stage.during(bank.stage.client.cancel({ node_group: 'a', instance_id: mistake.id }));
   await bank.stage.advance(15 * minuteMs);
   expect(await bank.refusalOf(mistake.id, onlyFailed)).toContain(id);

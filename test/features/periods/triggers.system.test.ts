@@ -106,7 +106,7 @@ describe.each([
       period: '2091-01-02',
       work: [{ period: '2091-01-01', state: 'half_done' }],
     });
-    expect(await trigger()).toMatch(/period of 2091-01-01 .* "lts job retry \S+ --only-failed"/);
+    expect(await trigger()).toMatch(/period of 2091-01-01 .* "lts job retry \S+"/);
     expect(office.billed()).toEqual(['2091-01-01', '2091-01-02']);
   });
 

@@ -147,7 +147,7 @@ it('shows in a dry run by filter which runs would repeat work or be refused', as
   await submit({ task_id: 'plain', payload: 'bob' });
   await submit({ task_id: 'parts', type: 'bill', payload: 'ada bob' });
   await submit({ task_id: 'refunded', workflow: { steps: [...order, refund] } });
-  const whole = (await lts.client.retry(allFailed)).jobs;
+  const whole = (await lts.client.retry({ ...allFailed, from_start: true })).jobs;
   expect(whole.map(({ message }) => message.includes('has saved runs again'))).toEqual([false, true, true]);
   const { jobs } = await lts.client.retry({ ...allFailed, only_failed: true });
   expect(jobs.map(({ reason, plan }) => `${reason} ${plan.at(-1)?.force_reason}`.trim())).toEqual([
@@ -191,7 +191,7 @@ it('plans triggers and backfills by period, without force and without advice to 
   expect(await trigger(march)).toEqual([['NEW 1 period: 2020-02'], both]);
   const range = { ...task, time_from: february, time_before: new Date('2020-04-02') };
   expect(await repair(made, (dry) => schedules.backfill({ ...range, ...dry }))).toEqual([
-    ['KEPT 1 period: 2020-02', 'NEW 1 period: 2020-03', expect.stringMatching(/^UNCERTAIN skipped 1 .*--only-failed$/)],
+    ['KEPT 1 period: 2020-02', 'NEW 1 period: 2020-03', expect.stringMatching(/^UNCERTAIN skipped 1 .*lts job retry$/)],
     both,
   ]);
   expect(await trigger(february)).toEqual([

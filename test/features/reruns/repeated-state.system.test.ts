@@ -61,7 +61,7 @@ it('a repeated workflow has the signals that came before its failure', async () 
   expect(effects).toEqual(['charge', 'mail', 'ship']);
 });
 
-it('a failed run shows its state and gives it to its handler, and a plain retry begins without it', async () => {
+it('a failed run shows its state and gives it to its handler, and a retry from the start begins without it', async () => {
   const { lts, client, effects } = await shop();
   const failure_handlers = [{ node_group: 'g', type: 'bill', handler_type: 'handler' }];
   await client.apply({ owner: 'o', revision: 1, jobs: [], failure_handlers });
@@ -71,7 +71,7 @@ it('a failed run shows its state and gives it to its handler, and a plain retry 
   const state = { checkpoint: '{"charged":true}', signals: { paid: '7' } };
   expect((await client.get(task)).run_state).toMatchObject(state);
   expect(JSON.parse(effects[1] ?? '')).toMatchObject(state);
-  await client.retry({ instance_id, node_group: 'g' });
+  await client.retry({ instance_id, node_group: 'g', from_start: true });
   await lts.settle();
   expect(effects[2]).toBe('charge');
 });

@@ -119,7 +119,7 @@ describe('after an edit of its schedule, the retry of failed shards', () => {
   });
 
   it.each([
-    ['all of it runs again', '1/2', {}],
+    ['all of it runs again', '1/2', { from_start: true }],
     ['it has no shard', 'before', onlyFailed],
   ])('has the new shards if %s', async (_, broken, how) => {
     const [bank, id] = await failed({ ...yearly, type: 'sharded', sharding: { count: 2 } }, broken);

@@ -70,7 +70,7 @@ it.each([shards, { type: 'batch' }, flow(step('a'), step('z'))])(
   'a full retry warns of its repeats: %j',
   async (job) => {
     const [bank, id] = await failedRun(job);
-    expect((await bank.retry(id)).warning).toContain('--only-failed');
+    expect((await bank.retry(id, { from_start: true })).warning).toContain('has saved runs again');
   },
 );
 
@@ -87,7 +87,7 @@ describe('a half-done step from which its workflow has gone on', () => {
       flow(step('s', [], shards), { ...step('mail'), after: [{ step: 's', when: 'FAILURE' }] }),
     );
     const refusal = await bank.retry(id, onlyFailed).then(() => '', String);
-    const [, advised = ''] = /lts job retry (\S+) --only-failed/.exec(refusal) ?? [];
+    const [, advised = ''] = /lts job retry ([\w-]+)/.exec(refusal) ?? [];
     expect((await bank.retry(advised, onlyFailed)).paid).toEqual(['z']);
   });
 

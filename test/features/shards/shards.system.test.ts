@@ -132,7 +132,7 @@ it.each(storesFor('postgres'))(
     expect(rest.out + rest.err).toContain('1 of 3 shards failed');
     expect(startsOf('bad')).toEqual([...before, 2].toSorted((a, b) => a - b));
     const advised = await command('job', 'retry', failedRun, '--only-failed');
-    expect(advised.err).toMatch(/lts job retry \S+ --only-failed\n/);
+    expect(advised.err).toMatch(/lts job retry \S+\n/);
 
     await command('job', 'submit', '--type', 'tally', ...task('tally'), '--wait');
     expect(startsOf('count')).toEqual([1, 2, 3]);

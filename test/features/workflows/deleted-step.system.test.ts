@@ -35,7 +35,7 @@ it('says that a step has not run if a full store refuses its first submit', asyn
   const context = { calls, attempt: 1, instanceId: newId(), dueAt: 1, root: {}, signal };
   const ship = { name: 'ship', job: { node_group: 'depot' } };
   const { message } = await runElsewhere(context as unknown as WorkflowContext, decodeJob(Buffer.alloc(0)), ship);
-  expect(message).toMatch(/^it has not run: .* group depot refuses it; retry the run with --only-failed$/);
+  expect(message).toMatch(/^it has not run: .* group depot refuses it; retry the run$/);
   expect(notedCause(signal)).not.toBe('END_CAUSE_STEP_JOB_DELETED');
 });
 

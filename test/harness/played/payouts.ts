@@ -3,7 +3,7 @@ import { Client } from '@grpc/grpc-js';
 import { onTestFinished } from 'vitest';
 import type { JobInput, JobRetry } from '../../../services/job-client/index.js';
 import { DoNotRetry, type Runner, type RunnerWithOptions } from '../../../services/task-tracker/index.js';
-import { forceAdvice } from '../../../shared/errors/force-advice.js';
+import { adviceFor } from '../../../shared/errors/force-advice.js';
 import type { LtsError } from '../../../shared/errors/lts-error.js';
 import { openClient } from '../../../shared/grpc/channel.js';
 import { methodNamed } from '../../../shared/grpc/contract.js';
@@ -94,7 +94,7 @@ export class Payouts {
     const { reason, message, forceReasons } = answer as LtsError;
     assert.equal(reason, 'NOT_CHANGEABLE');
     assert.ok(message.startsWith(`${forceReasons?.join(', ')}: `), message);
-    assert.ok(message.endsWith(forceAdvice), message);
+    assert.ok(message.endsWith(adviceFor(forceReasons ?? [])), message);
     return message;
   }
 

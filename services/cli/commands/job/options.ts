@@ -2,6 +2,8 @@ import { bool, choice, duration, int, list, negatable, path, text, verbatim } fr
 import { failureStates, finalStates, runStates } from '../../../../shared/job/run-states.js';
 import { causeOption, group, taskId, time, runOptions } from '../../options/common-options.js';
 import { groupsOption } from '../../options/group-filter.js';
+import { coverageOptions } from '../../options/coverage-options.js';
+import { stepOptions } from '../workflow/options.js';
 
 export const listJobsOptions = {
   taskId: { ...taskId, description: 'Only this task.' },
@@ -90,6 +92,7 @@ export const retryOptions = {
   all: { schema: bool(), default: false, description: 'All jobs of the group that ended as FAILED or LOST.' },
   payload: { schema: verbatim({ max: 1_048_576 }), description: 'New payload, in place of the one that the jobs had.' },
   payloadFile: { schema: path('file'), description: 'File with the new payload. Use - for standard input.' },
+  ...coverageOptions,
   limit: { schema: int({ min: 1 }), description: 'Maximum number of jobs to run again, oldest first.' },
   skipRepaired: {
     schema: negatable(),
@@ -108,12 +111,7 @@ export const retryOptions = {
     description:
       'Keeps the work that is done: checkpoints, signals, and succeeded steps, shards and parts. This is the default, except with a new payload and for a run that has succeeded.',
   },
-  force: {
-    schema: bool(),
-    default: false,
-    description:
-      'Retries even if the plan warns that finished work would run again (REPEATS), that the outcome of some work is unknown (UNKNOWN), or that kept work is out of date (CHANGED).',
-  },
+  ...stepOptions,
   fromStep: {
     schema: list(text({ word: 'step' })),
     description:

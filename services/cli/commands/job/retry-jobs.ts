@@ -58,9 +58,7 @@ async function retryOne(id: string, { options, target, output }: ClientCall<Retr
     node_group: group,
     instance_id: id,
     dry_run: options.dryRun,
-    only_failed: options.onlyFailed,
-    from_start: options.fromStart,
-    force: options.force,
+    ...choicesOf(options),
     from_steps: options.fromStep ?? [],
     succeeded_steps: options.succeededStep ?? [],
     skipped_steps: options.skipStep ?? [],
@@ -81,11 +79,7 @@ async function retryOne(id: string, { options, target, output }: ClientCall<Retr
   if (options.dryRun) output.message('nothing was changed');
   const next = `lts job retry ${retried.new_instance_id}${options.fromStart ? ' --from-start' : ''}`;
   if (retried.outcome === 'RETRY_OUTCOME_ALREADY_RETRIED')
-    output.message(`it was already run again; to run it once more: ${next}`);
-  if (retried.outcome === 'RETRY_OUTCOME_ALREADY_RETRIED' && payloadOf(options).payload !== undefined) {
-    output.message('the given payload was not used');
-    return 'refused';
-  }
+    output.message(`nothing was started, because it was already run again; to run it once more: ${next}`);
   if (waits) return waitForRuns([retried.new_instance_id], options.waitTimeout, target, output);
   return isDuplicate ? 'refused' : 'ok';
 }
@@ -134,9 +128,7 @@ function filterRequest({ options, repeated }: ClientCall<RetryOptions>): RetryJo
     ended_before: period.time_before,
     dry_run: dryRun,
     with_repaired: !options.skipRepaired,
-    only_failed: options.onlyFailed,
-    from_start: options.fromStart,
-    force: options.force,
+    ...choicesOf(options),
     ...payloadOf(options),
   };
 }
@@ -178,7 +170,7 @@ async function retryMatching(call: ClientCall<RetryOptions>): Promise<ExitName> 
       : `${counted(accepted, 'job runs', 'jobs run')} again`,
   );
   if (dryRun && rejected > 0) output.message(`${rejected} would be refused; see their messages`);
-  if (skipped > 0) output.message(`${counted(skipped, 'was skipped: its', 'were skipped: their')} task has run since`);
+  if (skipped > 0) output.message(`${counted(skipped, 'was skipped: its', 'were skipped: their')} work has run since`);
   if (!dryRun && count > accepted) {
     const advice = undecided > 0 ? 'see their messages' : 'repeat the command later: it runs no job twice';
     output.message(`${count - accepted} could not be run again; ${advice}`);
@@ -193,6 +185,17 @@ async function retryMatching(call: ClientCall<RetryOptions>): Promise<ExitName> 
 
 function callRetryJobs(target: Target, request: RetryJobsRequest): Promise<RetryJobsResponse__Output> {
   return target.call('JobService/RetryJobs', request);
+}
+
+function choicesOf(options: RetryOptions): RetryJobsRequest {
+  return {
+    only_failed: options.onlyFailed,
+    from_start: options.fromStart,
+    force: options.force,
+    nothing_undone: options.nothingUndone,
+    sample: options.sample,
+    whole_period: options.wholePeriod,
+  };
 }
 
 function payloadOf({ payload, payloadFile }: RetryOptions): Pick<RetryJobsRequest, 'payload'> {

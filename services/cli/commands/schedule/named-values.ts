@@ -13,7 +13,7 @@ import { UsageError } from '../../usage-error.js';
 type UpdateOptions = ValuesOf<typeof updateOptions>;
 type Values = Record<string, string>;
 
-/** Whether the options change single variables or headers. Throws UsageError if they also replace all of them. */
+/** Whether the options change single variables, headers or parameters. Throws UsageError if they also replace all of them. */
 export function mergesValues(options: UpdateOptions): boolean {
   const merges = (whole: 'env' | 'header', ...single: (keyof UpdateOptions)[]): boolean => {
     const given = single.find((name) => options[name] !== undefined);
@@ -23,18 +23,25 @@ export function mergesValues(options: UpdateOptions): boolean {
       );
     return given !== undefined;
   };
-  return [merges('env', 'setEnv', 'unsetEnv'), merges('header', 'setHeader', 'unsetHeader')].includes(true);
+  const all = [
+    merges('env', 'setEnv', 'unsetEnv'),
+    merges('header', 'setHeader', 'unsetHeader'),
+    mergesParams(options),
+  ];
+  return all.includes(true);
+}
+
+function mergesParams({ param, clear }: UpdateOptions): boolean {
+  return param !== undefined && clear?.includes('param') !== true;
 }
 
 /**
- * Returns `change` with the stored variables and headers after --set-… and --unset-… are applied. Throws UsageError.
+ * Returns `change` with the stored values after --param, --set-… and --unset-… are applied. Throws UsageError.
  */
-export function withMergedValues(
-  change: Job,
-  stored: Job,
-  { setEnv, unsetEnv, setHeader, unsetHeader }: UpdateOptions,
-): Job {
+export function withMergedValues(change: Job, stored: Job, options: UpdateOptions): Job {
+  const { setEnv, unsetEnv, setHeader, unsetHeader } = options;
   const job = { ...change };
+  if (mergesParams(options)) job.ext_params = { ...stored.ext_params, ...change.ext_params };
   if (setEnv !== undefined || unsetEnv !== undefined) {
     if (!stored.script) throw new UsageError('the schedule has no script, so it has no environment variables');
     const environment = merged(stored.script.environment, variablesOf(setEnv ?? []), unsetEnv, String);
@@ -77,12 +84,11 @@ function shardSettings({ sharding }: Job): object | undefined {
   return Object.fromEntries(Object.entries(settings).filter(([, value]) => !isEmptyValue(value)));
 }
 
-/** Returns a warning for each of --env, --header, --param and --shards that drops stored entries. */
+/** Returns a warning for each of --env, --header and --shards that drops stored entries. */
 export function droppedValues(change: Job, stored: Job): string[] {
   const maps: [flag: string, valuesOf: (job: Job) => object | undefined, advice: string][] = [
     ['--env', (job) => job.script?.environment, '; --set-env keeps the others'],
     ['--header', (job) => job.web_call?.headers ?? job.grpc_call?.metadata, '; --set-header keeps the others'],
-    ['--param', (job) => job.ext_params, ''],
     ['--shards', shardSettings, '; give them again to keep them'],
   ];
   return maps.flatMap(([flag, valuesOf, advice]) => {

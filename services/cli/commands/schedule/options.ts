@@ -2,6 +2,7 @@ import { bool, choice, duration, int, list, text, verbatim } from '../../../../s
 import { calendarOptions, param, submitOptions } from '../../job-input/submit-options.js';
 import { noteOption, group, taskId, time, selectorOptions } from '../../options/common-options.js';
 import { groupsOption } from '../../options/group-filter.js';
+import { coverageOptions } from '../../options/coverage-options.js';
 
 export const listSchedulesOptions = {
   group: groupsOption,
@@ -98,7 +99,7 @@ export const updateOptions = {
   param: {
     ...param,
     description:
-      'Named parameter for the runner (ext_params). Can be repeated. Replaces all parameters that the schedule had.',
+      'Named parameter for the runner (ext_params). Can be repeated. The other parameters stay, unless you add --clear param.',
   },
   env: {
     ...scheduleOptions.env,
@@ -168,15 +169,10 @@ export const triggerOptions = {
   param: {
     ...param,
     description:
-      'Named parameter for the runner (ext_params). Can be repeated. Replaces all parameters of the job for this run.',
+      'Named parameter for the runner (ext_params). Can be repeated. The run also gets the other parameters of the job.',
   },
   payload: { schema: verbatim({ max: 1_048_576 }), description: 'Payload for this run, in place of that of the job.' },
-  sample: {
-    schema: bool(),
-    default: false,
-    description:
-      'Marks the run as covering only the data that --payload or --param select, such as one customer. It does not count as the run of its period.',
-  },
+  ...coverageOptions,
   node: { schema: text({ word: 'id' }), description: 'The only worker that may run it. It must be connected.' },
   at: {
     schema: text({ word: 'time' }),

@@ -74,6 +74,7 @@ async function triggerOne(
     payload: payload === undefined ? undefined : Buffer.from(payload),
     scheduled_time: time,
     sample: options.sample,
+    whole_period: options.wholePeriod,
   });
   if (options.dryRun) return dryTrigger(request, (name, asked) => target.call(name, asked));
   return node !== undefined

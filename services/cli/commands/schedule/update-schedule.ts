@@ -30,7 +30,7 @@ export const updateSchedule: ClientHandler<UpdateOptions> = async ({ options, ta
     options.broadcast !== true &&
     (change.sharding !== undefined || cleared.some((path) => path.startsWith('sharding.')));
   const merges = mergesValues(options) || needsShards;
-  const replaces = [options.env, options.header, options.param, options.shards].some((given) => given !== undefined);
+  const replaces = [options.env, options.header, options.shards].some((given) => given !== undefined);
   const stored = merges || replaces ? await liveSchedule(name, target) : undefined;
   const job = stored?.job ? withMergedValues(change, stored.job, options) : change;
   if (merges && stored === undefined)

@@ -19,11 +19,18 @@ export const holdWorkflow: ClientHandler<ValuesOf<typeof holdOptions>> = (call) 
 };
 
 /** Returns the handler of `lts workflow release` or an `lts step` command. */
-export function changeWorkflow(what: WorkflowChange): ClientHandler<{ force?: unknown; dryRun?: unknown }> {
+export function changeWorkflow(
+  what: WorkflowChange,
+): ClientHandler<{ force?: unknown; nothingUndone?: unknown; dryRun?: unknown }> {
   return (call) =>
     change(
       call,
-      { change: what, step: call.args[1] ?? '', force: call.options.force === true },
+      {
+        change: what,
+        step: call.args[1] ?? '',
+        force: call.options.force === true,
+        nothing_undone: call.options.nothingUndone === true,
+      },
       call.options.dryRun === true,
     );
 }
@@ -42,7 +49,12 @@ async function change(
   const { job } = await readInstance(target, { instance_id: id, task_id: '', node_group: '' });
   const run = { instance_id: id, node_group: job?.node_group ?? '' };
   const preview = (force = false): Promise<{ plan: PlanRow[] }> =>
-    target.call('JobService/PreviewStepRetry', { ...run, step: request.step ?? '', force });
+    target.call('JobService/PreviewStepRetry', {
+      ...run,
+      step: request.step ?? '',
+      force,
+      nothing_undone: request.nothing_undone ?? false,
+    });
   const sent = isDryRun ? preview(request.force) : target.call('JobService/ChangeWorkflow', { ...request, ...run });
   const reply = await sent.catch((error: unknown) => {
     if (request.change !== 'WORKFLOW_CHANGE_RUN_STEP') throw error;

@@ -13,7 +13,12 @@ export const stepOptions = {
     schema: bool(),
     default: false,
     description:
-      'Retries even if the plan warns that finished work would run again (REPEATS), that the outcome of some work is unknown (UNKNOWN), or that kept work is out of date (CHANGED).',
+      'Goes on even if the plan says that finished work would run again (REPEATS), that the outcome of some work is unknown (UNKNOWN), that kept work is out of date (CHANGED), or that an approval was rejected (REJECTED).',
+  },
+  nothingUndone: {
+    schema: bool(),
+    default: false,
+    description: 'Says that the handlers which have run, and do not state undoes, have undone nothing (UNDECLARED).',
   },
 } as const;
 

@@ -1,18 +1,14 @@
-import { type Signal, signal } from '@preact/signals';
+import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
 import { shownTaskId } from '../../../../shared/job/names/shown-task-id.js';
 import { readJournal } from '../../../../shared/workflow/journal.js';
-import { askAgain, RepeatWarning } from '../components/ask-again.js';
+import { askAgain } from '../components/ask-again.js';
 import { ask } from '../components/dialog.js';
-import { PayloadField } from '../components/payload.js';
-import { AgainChoice, extentOf, cancelRuns, runAgain, runNow } from '../components/run-actions.js';
+import { cancelRuns, runAgain, runNow } from '../components/run-actions.js';
 import { isLive } from '../components/run-table.js';
 import { stateOf } from '../components/state.js';
 import { dismissRuns } from '../failures/dismiss.js';
 import { failureStateOf } from '../failures/failure-state.js';
-import { fromBase64, textOfBytes, toBase64 } from '../payload.js';
-import { PlanOf, readRetryPlan } from '../plan/plan.js';
 import type { Run } from '../state/calls.js';
 import { changeTexts } from '../texts/change-texts.js';
 import { t } from '../texts/texts.js';
@@ -21,6 +17,7 @@ import { ActionBar } from './action-bar.js';
 import { duplicateAction } from './duplicate.js';
 import { eraseAction } from './erase.js';
 import { workflowRepairs } from './workflow-repairs.js';
+import { askPayload } from './ask-payload.js';
 
 interface RunActionsProps {
   run: Run;
@@ -91,45 +88,4 @@ function dismissAction(run: Run): Action {
 function askRunNow(run: Run): void {
   const title = changeTexts.runNowTitle(shownTaskId(run.job));
   ask({ title, body: <p>{changeTexts.hurryHelp}</p>, button: t.runNow, run: () => runNow(run) });
-}
-
-/** Opens a dialog for a new payload, and runs the job again with it. */
-function askPayload(run: Run): void {
-  const text = textOfBytes(fromBase64(run.job?.payload ?? ''));
-  const [chosen, isFromStart] = [{ text: text ?? '' }, signal(stateOf(run) === 'SUCCEEDED')];
-  ask({
-    title: t.withOtherPayload,
-    body: (
-      <>
-        <PayloadEditor chosen={chosen} isBinary={text === undefined} />
-        <PayloadExtent {...{ run, isFromStart }} />
-      </>
-    ),
-    button: t.runAgain,
-    run: (force) => runAgain(run, { ...extentOf(isFromStart.value), payload: toBase64(chosen.text), force }),
-  });
-}
-
-/** Asks whether the work that was done with the old payload is kept, and shows the plan for the answer. */
-function PayloadExtent({ run, isFromStart }: { run: Run; isFromStart: Signal<boolean> }): JSX.Element {
-  return (
-    <>
-      {stateOf(run) === 'SUCCEEDED' ? <RepeatWarning run={run} /> : <AgainChoice isFromStart={isFromStart} />}
-      <PlanOf key={String(isFromStart.value)} read={() => readRetryPlan(run, extentOf(isFromStart.value))} />
-    </>
-  );
-}
-
-function PayloadEditor({ chosen, isBinary }: { chosen: { text: string }; isBinary: boolean }): JSX.Element {
-  const [text, setText] = useState(chosen.text);
-  const change = (next: string): void => {
-    chosen.text = next;
-    setText(next);
-  };
-  return (
-    <>
-      {isBinary && <p class="hint">{t.binaryPayload}</p>}
-      <PayloadField value={text} onChange={change} />
-    </>
-  );
 }

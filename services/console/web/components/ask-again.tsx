@@ -30,7 +30,7 @@ export function askAgain(run: Run, isOnlyFailed: boolean): void {
     button: computed(() => (fromSteps.value.length > 0 ? t.rerun.fromSteps(fromSteps.value) : t.runAgain)),
     isDangerous: !isOnlyFailed,
     variant: fromSteps,
-    run: (force) => runAgain(run, { ...extentOf(!isOnlyFailed), from_steps: fromSteps.value, force }),
+    run: (consent) => runAgain(run, { ...extentOf(!isOnlyFailed), from_steps: fromSteps.value, ...consent }),
   });
 }
 

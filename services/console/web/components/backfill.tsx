@@ -9,6 +9,7 @@ import { TextField } from './field.js';
 import { parseWallTime, wallTime } from '../zones.js';
 import { Plan } from '../plan/plan.js';
 import { type PlanRow, remark } from '../../../../shared/rerun/plan.js';
+import { newId } from '../state/new-id.js';
 
 interface Period {
   zone: string;
@@ -40,6 +41,8 @@ export function askBackfill(which: { node_group: string; task_id: string }, zone
     atOnce: '1',
     again: false,
   };
+  // Chosen once, so that a second try after a lost answer runs nothing twice.
+  let id: string | undefined;
   ask({
     title: t.backfillTitle(which.task_id),
     body: <Fields which={which} period={period} overlaps={overlaps} />,
@@ -49,7 +52,10 @@ export function askBackfill(which: { node_group: string; task_id: string }, zone
         scheduled_times: times = [],
         unknown_times: unknown = [],
         warnings = [],
-      } = await call('ScheduleService/BackfillSchedule', requestOf(which, period));
+      } = await call('ScheduleService/BackfillSchedule', {
+        ...requestOf(which, period),
+        instance_id: (id ??= newId()),
+      });
       return { text: [t.backfilled(times.length), ...warnings].join(' · '), isBad: unknown.length > 0 };
     },
   });

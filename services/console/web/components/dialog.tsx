@@ -2,7 +2,7 @@ import { type ReadonlySignal, signal } from '@preact/signals';
 import { withoutCommands } from '../plain-text.js';
 import { type ComponentChildren, createContext, type JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { forceAdvice } from '../../../../shared/errors/force-advice.js';
+import { type Consent, forceAdvice, undoneAdvice } from '../../../../shared/errors/force-advice.js';
 import { route } from '../state/address.js';
 import type { Method } from '../state/calls.js';
 import { denialReason } from '../state/session.js';
@@ -26,7 +26,7 @@ export interface Confirmation {
   /** The chosen way of the action. Another choice takes back the error of the last one, with its offer to force. */
   variant?: ReadonlySignal<unknown>;
   /** Performs the action. A returned notice is shown; an error stays in the dialog, which may then offer to force it. */
-  run: (force: boolean) => Promise<Notice | undefined>;
+  run: (consent: Consent) => Promise<Notice | undefined>;
 }
 
 /** The error that the surrounding dialog shows, or an empty text. */
@@ -88,16 +88,22 @@ export function ConfirmHost(): JSX.Element | null {
   return question === undefined ? null : <ConfirmDialog key={question.key ?? question.title} question={question} />;
 }
 
+/** The further button for a refusal, by the end of its message. */
+const answers = [
+  { advice: forceAdvice, label: 'force', consent: { force: true } },
+  { advice: undoneAdvice, label: 'nothingUndone', consent: { nothing_undone: true } },
+] as const;
+
 function ConfirmDialog({ question }: { question: Confirmation }): JSX.Element {
   const [state, setState] = useState<{ isBusy: boolean; failure: string }>({ isBusy: false, failure: '' });
   const form = useRef<HTMLFormElement>(null);
   const hasInput = useRef(false);
   // Closing the dialog gives the focus back, which removing it does not.
   const close = (): void => form.current?.closest('dialog')?.close();
-  const run = async (force = false): Promise<void> => {
+  const run = async (consent: Consent = {}): Promise<void> => {
     setState({ isBusy: true, failure: '' });
     try {
-      const notice = await question.run(force);
+      const notice = await question.run(consent);
       confirmedActionCount.value += 1;
       close();
       if (notice !== undefined) notify(notice);
@@ -106,7 +112,7 @@ function ConfirmDialog({ question }: { question: Confirmation }): JSX.Element {
     }
   };
   useLayoutEffect(() => setState((now) => ({ ...now, failure: '' })), [question.variant?.value]);
-  const needsForce = state.failure.endsWith(forceAdvice);
+  const answer = answers.find(({ advice }) => state.failure.endsWith(advice));
   const look = question.isDangerous === true ? 'danger' : 'primary';
   return (
     <Dialog
@@ -126,19 +132,23 @@ function ConfirmDialog({ question }: { question: Confirmation }): JSX.Element {
         <DialogFailure.Provider value={state.failure}>{question.body}</DialogFailure.Provider>
         {state.failure !== '' && (
           <p class="failure" role="alert">
-            {withoutCommands(state.failure.replace(forceAdvice, ''))}
+            {withoutCommands(state.failure.replace(answer?.advice ?? '', ''))}
           </p>
         )}
         <div class="buttons">
           <button type="button" onClick={close}>
             {t.back}
           </button>
-          {needsForce && (
-            <button type="button" class="danger" onClick={({ detail: clicks }) => clicks > 1 || void run(true)}>
-              {t.force}
+          {answer && (
+            <button
+              type="button"
+              class="danger"
+              onClick={({ detail: clicks }) => clicks > 1 || void run(answer.consent)}
+            >
+              {t[answer.label]}
             </button>
           )}
-          <button type="submit" class={needsForce ? '' : look} disabled={state.isBusy}>
+          <button type="submit" class={answer ? '' : look} disabled={state.isBusy}>
             {question.button}
           </button>
         </div>

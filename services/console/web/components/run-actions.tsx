@@ -62,7 +62,7 @@ function noticeOf(retried: Retried | undefined): Notice {
   const link = id === '' ? {} : { link: { href: runAddress(id), text: t.openRun } };
   if (outcome === 'RETRY_OUTCOME_ACCEPTED')
     return { text: `${t.runsAgain(1)} ${retried?.message ?? ''}`.trim(), ...link };
-  if (outcome === 'RETRY_OUTCOME_ALREADY_RETRIED') return { text: t.ranAgainBefore, ...link };
+  if (outcome === 'RETRY_OUTCOME_ALREADY_RETRIED') return { text: t.ranAgainBefore, isBad: true, ...link };
   if (outcome === 'RETRY_OUTCOME_DUPLICATE_IGNORED') return { text: t.taskWaits, isBad: true, ...link };
   return { text: retried?.message ?? t.nothingToRun, isBad: true };
 }

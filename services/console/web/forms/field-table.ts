@@ -198,7 +198,7 @@ export const jobTable: readonly Field[] = [
     ['cron_dialect', 'choice', { applies: fires('cron'), standard: 'CRON_DIALECT_AUTO' }],
   ]),
   ...section('overlap', isRecurring, [
-    ['blocking_policy.strategy', 'choice', { standard: 'BLOCKING_STRATEGY_DISCARD_LATER' }],
+    ['blocking_policy.strategy', 'choice'],
     ['blocking_policy.limit', 'whole', { ...wide, applies: hasLimit }],
     ['misfire_policy.action', 'choice', { standard: 'MISFIRE_ACTION_FIRE_ONCE' }],
     ['misfire_policy.threshold', 'duration'],

@@ -148,7 +148,7 @@ function Preview({ form: { preview, which } }: { form: Form }): JSX.Element {
         return (
           <li key={period}>
             <strong>{period}</strong> <Mark {...look}>{word}</Mark>{' '}
-            {!runs && run && (state === 'half_done' || state === 'uncertain') ? (
+            {!runs && run && state === 'half_done' ? (
               <button type="button" class="small" onClick={() => askAgain({ ...run, job: which }, true)}>
                 {changeTexts.finishRun}
               </button>

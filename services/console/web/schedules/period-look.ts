@@ -7,7 +7,6 @@ const looks: Readonly<Record<string, readonly [colour: string, icon: IconName]>>
   live: ['executing', 'play'],
   failed: ['failed', 'cross'],
   half_done: ['failed', 'ready'],
-  uncertain: ['partly', 'warning'],
   missing: ['missed', 'ban'],
 };
 

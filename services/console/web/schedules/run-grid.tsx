@@ -251,7 +251,7 @@ function StepRow({ name, columns }: { name: string; columns: readonly Column[] }
 function RepairRow({ schedule, columns }: { schedule: Schedule; columns: readonly Column[] }): JSX.Element | null {
   const needsRepair = ({ state, run = {}, scheduled_time: time }: Column, at: number): boolean =>
     state
-      ? ['failed', 'half_done', 'uncertain', 'missing'].includes(state)
+      ? ['failed', 'half_done', 'missing'].includes(state)
       : badStates.includes(stateOf(run)) && columns[at + 1]?.scheduled_time !== time;
   const repair = ({ run, period = '', state }: Column): void =>
     run && state !== 'missing'

@@ -1,60 +1,111 @@
 /** The part of the trigger dialog that shows the data period and its earlier work. */
 import type { ReadonlySignal, Signal } from '@preact/signals';
 import type { JSX } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import { errorText } from '../components/dialog.js';
+import { TextField } from '../components/field.js';
 import { formatFullTime } from '../format.js';
 import { runAddress } from '../state/address.js';
 import { call } from '../state/call.js';
-import { num, type Request, type Response } from '../state/calls.js';
+import { num, type Response } from '../state/calls.js';
 import { changeTexts } from '../texts/change-texts.js';
+import { scheduleTexts } from '../texts/schedules/restore-and-sample.js';
 import { t } from '../texts/texts.js';
 import { Plan, PlanOf } from '../plan/plan.js';
-import { SampleChoice } from './trigger-sample.js';
+import { type Coverage, CoverageChoice } from './coverage-choice.js';
 import type { PlanRow } from '../../../../shared/rerun/plan.js';
 
-type Preview = Response<'ScheduleService/PreviewTrigger'>;
+export type Preview = Response<'ScheduleService/PreviewTrigger'>;
+type ScheduleName = { node_group: string; task_id: string };
 
-/** Reads the previews of a trigger without and with data of its own. */
-export async function readPreviews(
-  which: Request<'ScheduleService/PreviewTrigger'>,
-  job: { data_period?: unknown },
-): Promise<Preview[]> {
-  if (!job.data_period) return [];
-  return Promise.all([false, true].map((own) => call('ScheduleService/PreviewTrigger', { ...which, own_data: own })));
+/** Returns the field of a trigger for the period that a user has typed, if any. Throws unless that is one due period. */
+export async function timeOfPeriod(which: ScheduleName, typed: string): Promise<{ scheduled_time?: string }> {
+  const period = typed.trim();
+  if (period === '') return {};
+  const { periods = [] } = await call('ScheduleService/ListPeriods', { ...which, period });
+  const [only] = periods;
+  if (periods.length > 1) throw new Error(scheduleTexts.onePeriod);
+  if (num(only?.scheduled_time) === 0) throw new Error(scheduleTexts.notDue);
+  return { scheduled_time: String(only?.scheduled_time) };
+}
+
+export async function readPreview(which: ScheduleName, typed: string, isSample: boolean): Promise<Preview> {
+  const time = await timeOfPeriod(which, typed);
+  return call('ScheduleService/PreviewTrigger', { ...which, ...time, own_data: isSample, sample: isSample });
 }
 
 /** Returns the id of the failed run that a retry can finish, or an empty text. */
-export function unfinishedRun([preview]: readonly Preview[]): string {
-  return preview?.work?.find(({ state, instance_id: id }) => state === 'half_done' && id)?.instance_id ?? '';
+export function unfinishedRun({ work = [] }: Preview): string {
+  return work.find(({ state, instance_id: id }) => state === 'half_done' && id)?.instance_id ?? '';
 }
 
 export function TriggerPeriod(props: {
-  previews: Signal<Preview[]>;
+  which: ScheduleName;
+  /** The preview without a typed period. It has no period unless the schedule runs each once. */
+  usual: Signal<Preview>;
   finishes: Signal<boolean>;
+  period: Signal<string>;
   hasOwnData: ReadonlySignal<boolean>;
-  /** The period of a sample. Undefined while the run is none. */
-  samplePeriod: Signal<string | undefined>;
+  coverage: Signal<Coverage>;
   /** The inputs of a new run. */
   fields: JSX.Element;
   readFinishPlan: () => Promise<PlanRow[]>;
 }): JSX.Element {
-  const { previews, finishes, hasOwnData, samplePeriod, fields } = props;
-  if (previews.value.length === 0) return fields;
-  const preview = previews.value[Number(hasOwnData.value && !finishes.value)] ?? {};
-  // The rows about periods are shown in the user's language, with links.
-  const notes = ((preview.plan ?? []) as PlanRow[]).filter(({ subject }) => !subject);
-  const isPreviewed = !finishes.value && samplePeriod.value === undefined;
+  const { which, usual, finishes, period, hasOwnData, coverage, fields } = props;
+  if (!usual.value.period) return fields;
+  const choice = unfinishedRun(usual.value) && <FinishChoice finishes={finishes} />;
+  if (finishes.value)
+    return (
+      <div class="job-form">
+        <EarlierWork preview={usual.value} />
+        {choice}
+        <PlanOf read={props.readFinishPlan} />
+      </div>
+    );
   return (
     <div class="job-form">
-      <EarlierWork preview={preview} />
-      {unfinishedRun(previews.value) && <FinishChoice finishes={finishes} />}
-      {finishes.value && <PlanOf read={props.readFinishPlan} />}
-      {isPreviewed && <PeriodOfRun preview={preview} />}
-      {isPreviewed && <Plan rows={notes} />}
-      {!finishes.value && preview.period && (
-        <SampleChoice period={samplePeriod} suggested={previews.value[0]?.period ?? ''} />
-      )}
-      {!finishes.value && fields}
+      {choice}
+      <TextField
+        name="period"
+        label={scheduleTexts.period}
+        hint={scheduleTexts.periodHint}
+        value={period.value}
+        onChange={(text) => (period.value = text)}
+      />
+      <ChosenPeriod
+        {...{ which, usual: usual.value, typed: period.value }}
+        isSample={hasOwnData.value && coverage.value === 'sample'}
+      />
+      {fields}
+      {hasOwnData.value && <CoverageChoice coverage={coverage} />}
     </div>
+  );
+}
+
+/** Shows the period that the run gets with the present input, and the work that this period has had. */
+function ChosenPeriod(props: { which: ScheduleName; usual: Preview; typed: string; isSample: boolean }): JSX.Element {
+  const { which, usual, typed, isSample } = props;
+  const [read, setRead] = useState<Preview | string>('');
+  const isUsual = typed === '' && !isSample;
+  useEffect(() => {
+    let isCurrent = true;
+    setRead('');
+    if (!isUsual)
+      void readPreview(which, typed, isSample)
+        .catch(errorText)
+        .then((found) => isCurrent && setRead(found));
+    return () => void (isCurrent = false);
+  }, [usual, typed, isSample]);
+  const preview = isUsual ? usual : read;
+  if (typeof preview === 'string') return <p role="status">{preview}</p>;
+  // The rows about periods are shown in the user's language, with links.
+  const notes = ((preview.plan ?? []) as PlanRow[]).filter(({ subject }) => !subject);
+  return (
+    <>
+      <EarlierWork preview={preview} />
+      <PeriodOfRun preview={preview} />
+      <Plan rows={notes} />
+    </>
   );
 }
 

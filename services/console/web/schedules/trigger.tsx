@@ -17,8 +17,9 @@ import { newId } from '../state/new-id.js';
 import { changeTexts } from '../texts/change-texts.js';
 import { t } from '../texts/texts.js';
 import { startedRuns } from './recent-runs.js';
-import { readPreviews, TriggerPeriod, unfinishedRun } from './trigger-period.js';
-import { sampleFields } from './trigger-sample.js';
+import { type Preview, readPreview, timeOfPeriod, TriggerPeriod, unfinishedRun } from './trigger-period.js';
+import { type Coverage, coverageFields } from './coverage-choice.js';
+import type { Consent } from '../../../../shared/errors/force-advice.js';
 import { ignoreEnter } from '../forms/form-state.js';
 import { TextField } from '../components/field.js';
 import { readRetryPlan } from '../plan/plan.js';
@@ -29,41 +30,42 @@ import { shownTaskId } from '../../../../shared/job/names/shown-task-id.js';
 export async function askTrigger(which: { node_group: string; task_id: string }): Promise<void> {
   // Lists have only a part of each job.
   const { job = {} } = (await call('ScheduleService/GetSchedule', { ...which, live_only: true })).schedule ?? {};
-  const [node, samplePeriod] = [signal(''), signal<string | undefined>(undefined)];
+  const [node, period, coverage] = [signal(''), signal(''), signal<Coverage>(undefined)];
   const stored = textOfBytes(fromBase64(job.payload ?? ''));
   const [payload, parameters] = [signal(stored ?? ''), signal<unknown>(job.ext_params)];
   let seen = await newestRun(which);
-  const previews = signal(await readPreviews(which, job));
+  const readUsual = async (): Promise<Preview> => (job.data_period ? readPreview(which, '', false) : {});
+  const usual = signal(await readUsual());
   const params = computed(() => Object.fromEntries(filledPairs(parameters.value)));
   const hasOwnParams = computed(() => !isSame(params.value, job.ext_params ?? {}));
   const hasOwnData = computed(() => hasOwnParams.value || payload.value !== (stored ?? ''));
-  const finishes = signal(unfinishedRun(previews.value) !== '');
+  const finishes = signal(unfinishedRun(usual.value) !== '');
   const fields = { payload, parameters, node: job.workflow ? undefined : node, isBinary: stored === undefined };
   const explain = async (error: unknown): Promise<never> => {
     if (!(error instanceof CallError) || error.failure.reason !== 'VERSION_CONFLICT') throw error;
     seen = await newestRun(which);
-    previews.value = await readPreviews(which, job);
+    usual.value = await readUsual();
     throw new Error(changeTexts.startedMeanwhile);
   };
-  const unfinished = (): Run => ({ instance_id: unfinishedRun(previews.value), job: which });
+  const unfinished = (): Run => ({ instance_id: unfinishedRun(usual.value), job: which });
   // Chosen once, so that a second try after a lost answer makes no second run.
   let id: string | undefined;
   ask({
     title: changeTexts.runNowTitle(shownTaskId(job)),
     body: (
       <TriggerPeriod
-        {...{ previews, finishes, hasOwnData, samplePeriod }}
+        {...{ which, usual, finishes, period, hasOwnData, coverage }}
         readFinishPlan={() => readRetryPlan(unfinished(), { only_failed: true })}
         fields={<Fields {...fields} />}
       />
     ),
     button: computed(() => (finishes.value ? changeTexts.finishRun : t.runNow)),
-    run: async (force) => {
-      if (finishes.value) return finish(unfinished(), force);
+    run: async (consent) => {
+      if (finishes.value) return finish(unfinished(), consent);
       const nodeId = node.value.trim();
       const method = nodeId ? 'ScheduleService/TriggerOnNode' : 'ScheduleService/TriggerSchedule';
-      const problem =
-        hasOwnParams.value && isSame(params.value, {}) ? changeTexts.keepParameter : pairsProblem(parameters.value);
+      const hasRemoved = Object.keys(job.ext_params ?? {}).some((name) => !Object.hasOwn(params.value, name));
+      const problem = hasRemoved ? changeTexts.keepParameter : pairsProblem(parameters.value);
       if (problem !== undefined) throw new Error(problem);
       const {
         instance_id: run = '',
@@ -72,7 +74,8 @@ export async function askTrigger(which: { node_group: string; task_id: string })
       } = await call(method, {
         ...(nodeId && { node_id: nodeId }),
         ...which,
-        ...(await sampleFields(which, samplePeriod.value)),
+        ...(usual.value.period && hasOwnData.value && coverageFields(coverage.value)),
+        ...(await timeOfPeriod(which, period.value)),
         instance_id: (id ??= newId()),
         unless_run_after: String(seen),
         ...(hasOwnParams.value && { ext_params: params.value }),
@@ -89,8 +92,8 @@ async function newestRun(which: { node_group: string; task_id: string }): Promis
   return Number((await call('AdminService/ListInstances', { ...which, page_size: 1 })).instances?.[0]?.created_at ?? 1);
 }
 
-async function finish(run: Run, force: boolean): Promise<Notice> {
-  const notice = await runAgain(run, { only_failed: true, force });
+async function finish(run: Run, consent: Consent): Promise<Notice> {
+  const notice = await runAgain(run, { only_failed: true, ...consent });
   startedRuns.value += 1;
   return notice;
 }

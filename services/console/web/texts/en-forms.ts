@@ -297,6 +297,7 @@ export const enForms = {
       CRON_DIALECT_NODE: 'Node.js: 5 or 6 fields, Sunday is 0',
     },
     'blocking_policy.strategy': {
+      '': 'The next one is discarded, but a data period waits',
       BLOCKING_STRATEGY_DISCARD_LATER: 'The next one is discarded',
       BLOCKING_STRATEGY_SERIAL: 'The next one waits for it',
       BLOCKING_STRATEGY_COVER_EARLY: 'It is cancelled',
@@ -339,7 +340,7 @@ export const enForms = {
     'step.input': {
       '': 'Its own data, or the workflow',
     },
-    'step.undoes': { '': 'Only if it waits for a step to fail', true: 'Yes, like a refund', false: 'No' },
+    'step.undoes': { '': 'Not stated', true: 'Yes, like a refund', false: 'No' },
     'edge.when': {
       '': 'has succeeded, or is optional',
       EDGE_WHEN_SUCCESS: 'has succeeded',

@@ -32,6 +32,7 @@ export const enFrame = {
   close: 'Close',
   back: 'Back',
   force: 'Force',
+  nothingUndone: 'Nothing was undone',
   jumpHelp: 'Name or id',
   results: 'Results',
   runsOfTask: 'all runs of this task',

@@ -295,6 +295,7 @@ export const zhForms = {
       CRON_DIALECT_NODE: 'Node.js：5 或 6 个字段，周日为 0',
     },
     'blocking_policy.strategy': {
+      '': '丢弃下一次，但数据周期会排队等待',
       BLOCKING_STRATEGY_DISCARD_LATER: '丢弃下一次',
       BLOCKING_STRATEGY_SERIAL: '下一次排队等待',
       BLOCKING_STRATEGY_COVER_EARLY: '取消上一次',
@@ -337,7 +338,7 @@ export const zhForms = {
     'step.input': {
       '': '自己的或工作流的数据',
     },
-    'step.undoes': { '': '仅当它等待某个步骤失败时', true: '是，例如退款', false: '否' },
+    'step.undoes': { '': '未声明', true: '是，例如退款', false: '否' },
     'edge.when': {
       '': '成功，或为可选步骤',
       EDGE_WHEN_SUCCESS: '成功',

@@ -32,6 +32,7 @@ export const zhFrame = {
   close: '关闭',
   back: '返回',
   force: '强制执行',
+  nothingUndone: '没有撤销任何工作',
   jumpHelp: '名称或 id',
   results: '结果',
   runsOfTask: '该任务的全部运行',

@@ -12,6 +12,8 @@ export const zhReruns = {
       REPEATS: '会重复 REPEATS',
       UNKNOWN: '记录不全 UNKNOWN',
       CHANGED: '已变更 CHANGED',
+      REJECTED: '已被驳回 REJECTED',
+      UNDECLARED: '未声明是否撤销 UNDECLARED',
     },
     subjects: {
       run: '# 次完整运行',

@@ -20,7 +20,7 @@ export interface ShownStep {
   state?: StepState;
   /** The run of its job, once that has begun. */
   run?: Run;
-  /** The error of a step that has failed without a job. */
+  /** The error of a step that has failed without a job, or the rejection that a user has passed over. */
   error?: string;
 }
 
@@ -52,7 +52,8 @@ export function knownSteps(parts: readonly Run[], before: Rerun | undefined): Kn
     })),
     before,
   );
-  const { begun, rerun, isHeld } = stored;
+  const { begun, isHeld, overruled } = stored;
+  const rerun = { ...stored.rerun, overruled };
   return { runs: new Map([...stored.parts].map(([name, { run }]) => [name, run])), begun, rerun, isHeld };
 }
 
@@ -63,12 +64,14 @@ export function runningSteps(
   isLive: boolean,
 ): { steps: ShownStep[]; failed: ShownStep[] } {
   const { states, ends, failures } = planSteps(workflow, begun, rerun);
+  const rejections = new Map(Object.entries(rerun.overruled ?? {}));
   const steps = definedSteps(workflow).map((shown): ShownStep => {
     const run = runs.get(shown.name);
     if (run !== undefined) return { ...shown, run, state: stateOf(run) };
     const planned = states.get(shown.name);
     if (planned === 'FAILED') return { ...shown, state: planned, error: ends.get(shown.name)?.result ?? '' };
-    if (planned === 'ASSUMED' || planned === 'SKIPPED') return { ...shown, state: planned };
+    const error = rejections.get(shown.name);
+    if (planned === 'ASSUMED' || planned === 'SKIPPED') return { ...shown, state: planned, ...(error && { error }) };
     return { ...shown, state: isLive ? 'WAITING' : 'SKIPPED' };
   });
   const names = new Set(failures);

@@ -26,7 +26,7 @@ const maxListedSteps = 12;
 /** Changes a live workflow run. */
 export async function changeWorkflow(
   run: Run,
-  change: Pick<Request<'JobService/ChangeWorkflow'>, 'change' | 'step' | 'force'>,
+  change: Pick<Request<'JobService/ChangeWorkflow'>, 'change' | 'step' | 'force' | 'nothing_undone'>,
 ): Promise<Notice> {
   const which = { node_group: run.job?.node_group ?? '', instance_id: run.instance_id ?? '' };
   const { warnings = [] } = await call('JobService/ChangeWorkflow', { ...which, ...change });
@@ -69,7 +69,8 @@ export function confirmStepAction(
       </>
     ),
     button: t.workflow[choice],
-    run: (force) => (isLive(run) ? changeWorkflow(run, { change, step, force }) : runAgain(run, { ...asked, force })),
+    run: (consent) =>
+      isLive(run) ? changeWorkflow(run, { change, step, ...consent }) : runAgain(run, { ...asked, ...consent }),
   });
 }
 

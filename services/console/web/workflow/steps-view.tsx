@@ -210,6 +210,7 @@ function StepItem(props: StepsProps & { shown: ShownStep; place?: { x: number; y
       {tags.length > 0 && <span class="tags">{t.and(tags)}</span>}
       <span class="waits-for">{waitsFor(step, props.nameOf)}</span>
       {isBad && <span class="step-error">{shortened(decisionText(shown) ?? t.runMessage(run?.message ?? ''))}</span>}
+      {!isBad && shown.error && <span class="step-error">{shortened(shown.error)}</span>}
       {action?.(shown)}
     </li>
   );

@@ -33,12 +33,14 @@ export async function manualJob(
   if (!otherParams && payload === undefined && given === undefined && nominal === scheduledTime && !pin)
     return { job: undefined };
   const row = await find();
-  checkJob({ task_id: taskId, node_group: nodeGroup, ext_params: extParams, payload });
+  const stored = decodeJob(row.job ?? Buffer.alloc(0));
+  const params = { ...stored.ext_params, ...extParams };
+  checkJob({ task_id: taskId, node_group: nodeGroup, ext_params: params, payload });
   const bytes = encodeJob({
-    ...decodeJob(row.job ?? Buffer.alloc(0)),
+    ...stored,
     ...given,
     ...(order.isSample && { sample: true }),
-    ...(otherParams ? { ext_params: { ...extParams } } : {}),
+    ...(otherParams ? { ext_params: params } : {}),
     ...(payload === undefined ? {} : { payload }),
   });
   const job = nominal === scheduledTime ? bytes : jobFor(bytes, nominal);

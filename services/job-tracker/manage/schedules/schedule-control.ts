@@ -34,7 +34,7 @@ import { checkCalendar } from '../../admit/check-calendar.js';
 import { reviewEdit } from '../../schedule/periods/review-edit.js';
 import type { Triggered, TriggerOrder } from './trigger-order.js';
 import {
-  checkSample,
+  checkChoice,
   choiceOf,
   planTrigger,
   planOf,
@@ -228,9 +228,9 @@ export class ScheduleControl {
     const row = await this.#read(name);
     const facts = await scheduler.periods.find(row);
     refuseFuture(choice.scheduledTime, clock.now());
-    checkSample(row, facts, choice, clock.now());
+    checkChoice(row, facts, choice, clock.now());
     const period = facts && (await planTrigger(store, row, facts, choice, clock.now()));
-    const sample = choice.wantsSample;
+    const sample = choice.isSample;
     return { ...period?.preview, plan: planOf(name.taskId, period), refusal: period?.refusal?.message ?? '', sample };
   }
 
@@ -281,12 +281,12 @@ export class ScheduleControl {
           `task ${taskId} of group ${nodeGroup} has ${runs} runs that have not ended, at most ${maxRunsForTrigger} are possible; wait, or cancel some`,
         );
       await this.#requireStart(order);
-      if (order.isByUser) checkSample(row, facts, choiceOf(order), now);
+      if (order.isByUser) checkChoice(row, facts, choiceOf(order), now);
       const period = facts && order.isByUser ? await triggerPeriod(store, row, facts, order, now) : undefined;
       const { nominal, isRepair } = period ?? order;
       const plan = order.isByUser && { plan: planOf(taskId, period) };
       // With facts, the scheduler writes the nominal time.
-      const asked = facts ? { ...order, nominal: undefined, isSample: period?.isSample } : order;
+      const asked = facts ? { ...order, nominal: undefined } : order;
       const own = await manualJob(asked, () => this.#find(order), this.#deps.directory);
       const kept = await takenOver(store, order, own.policy ?? row.policy);
       await turn.entered;
@@ -336,7 +336,7 @@ export class ScheduleControl {
   async #again({ nodeGroup, taskId }: ScheduleName, id: string): Promise<Triggered> {
     const known = await this.#deps.store.status.findInstance({ id });
     if (known !== undefined && known.nodeGroup === nodeGroup && known.taskId === taskId)
-      return { instanceId: id, waits: known.waitsFor === 'run' };
+      return { instanceId: id, waits: known.waitsFor === 'run', isResent: true };
     throw new LtsError(
       'INSTANCE_ID_CONFLICT',
       `instance_id ${id} was already used, but not for a run of task ${taskId} of group ${nodeGroup}; use a new id`,

@@ -11,7 +11,7 @@ export interface TriggerOrder extends Pick<ManualPeriod, 'nominal' | 'isOnlyFirs
   checkStart?: StartCheck | undefined;
   /** UUIDv7 of the run. If empty, one is generated. */
   instanceId: string;
-  /** Parameters that replace those of the job. Empty keeps them. */
+  /** Parameters that are added to those of the job, or replace single ones. */
   extParams: Readonly<Record<string, string>>;
   /** Payload that replaces that of the job. */
   payload: Buffer | undefined;
@@ -25,6 +25,8 @@ export interface TriggerOrder extends Pick<ManualPeriod, 'nominal' | 'isOnlyFirs
   isByUser?: boolean;
   /** Whether the run does not count for its period. A user can ask for that. */
   isSample?: boolean | undefined;
+  /** Whether a user has said that its payload or parameters are for the whole period. */
+  isWhole?: boolean | undefined;
   /** The only worker that may run it. */
   pin?: Job__Output['pin'];
   /** Payload, content type, parameters, period and shards of an earlier run, which replace those of the job. */
@@ -38,6 +40,8 @@ export interface TriggerOrder extends Pick<ManualPeriod, 'nominal' | 'isOnlyFirs
 export interface Triggered {
   instanceId: string;
   waits: boolean;
+  /** Whether an earlier call with the same id has made the run. */
+  isResent?: true;
   /** The plan, if a user has asked for the run. A repeated call has none. */
   plan?: PlanRow[];
 }

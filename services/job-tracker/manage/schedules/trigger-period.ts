@@ -8,7 +8,7 @@
  * The one before counts only if the schedule or a leader has started it. Where triggers start all runs, nothing else
  * would run the period of the present time.
  *
- * A trigger with its own data and without a time is a sample, which counts for no period. With a time, it is one on request.
+ * A trigger with its own data says whether it is a sample, which counts for no period (period-coverage.ts).
  *
  * A trigger warns of the work that it repeats. It is refused only while a repair of its period is live.
  */
@@ -21,7 +21,6 @@ import {
 } from '../../../../shared/calendar/data-period.js';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import type { PreviewTriggerResponse } from '../../../../shared/grpc/generated/lts/v1/PreviewTriggerResponse.js';
-import { refuse } from '../../../../shared/job/field-checks.js';
 import { formatInstant } from '../../../../shared/schedule/instant.js';
 import { type Fate, listed, type PlanRow, remark } from '../../../../shared/rerun/plan.js';
 import { type JoinStore, keptOf } from '../../complete/join.js';
@@ -36,11 +35,11 @@ import { rerunIdOf } from '../../store/rerun-id.js';
 import type { ScheduleRow } from '../../store/schedule-store.js';
 import type { WithStatus } from '../../store/status-store.js';
 import type { TriggerOrder } from './trigger-order.js';
+import { checkCoverage, type Coverage } from './period-coverage.js';
 
 export type TriggerStore = JoinStore & ObstacleStore & WithStatus<'listSchedules'>;
 
 export interface TriggerPeriod extends Pick<ManualPeriod, 'nominal' | 'isRepair'> {
-  isSample?: boolean;
   plan?: PlanRow[];
   preview?: PreviewTriggerResponse;
   /** The error with which the trigger must be refused. */
@@ -67,40 +66,28 @@ interface Period {
 const maxComparedRuns = 100;
 
 /** The choices of a user that decide the period of a trigger. */
-export interface TriggerChoice {
+export interface TriggerChoice extends Coverage {
   scheduledTime: number;
-  hasOwnData: boolean;
-  wantsSample: boolean;
 }
 
-export function choiceOf({ scheduledTime, payload, extParams, isSample = false }: TriggerOrder): TriggerChoice {
-  return {
-    scheduledTime,
-    hasOwnData: payload !== undefined || Object.keys(extParams).length > 0,
-    wantsSample: isSample,
-  };
+export function choiceOf({
+  scheduledTime,
+  payload,
+  extParams,
+  isSample = false,
+  isWhole = false,
+}: TriggerOrder): TriggerChoice {
+  return { scheduledTime, hasOwnData: payload !== undefined || Object.keys(extParams).length > 0, isSample, isWhole };
 }
 
-/** Throws INVALID_ARGUMENT if a requested sample would have no meaning, or would do all the work of a period. */
-export function checkSample(
+/** Like `checkCoverage`, for a schedule with its facts. */
+export function checkChoice(
   row: ScheduleRow,
   facts: PeriodFacts | undefined,
   choice: TriggerChoice,
   now: number,
 ): void {
-  if (!choice.wantsSample) return;
-  if (!facts || ranSlotsOf(row, facts, now) === undefined)
-    refuse(
-      'sample',
-      true,
-      `schedule ${row.taskId} does not run each data period once, so a sample run has no meaning; leave the option out`,
-    );
-  if (!choice.hasOwnData)
-    refuse(
-      'sample',
-      true,
-      'give a payload or parameters that select a subset of the data; without them the run would process the whole period',
-    );
+  checkCoverage(row.taskId, facts !== undefined && ranSlotsOf(row, facts, now) !== undefined, choice);
 }
 
 /** Returns the period of a trigger that may run. Throws NOT_CHANGEABLE. */
@@ -126,7 +113,7 @@ export async function planTrigger(
   store: TriggerStore,
   row: ScheduleRow,
   facts: PeriodFacts,
-  { scheduledTime, hasOwnData, wantsSample }: TriggerChoice,
+  { scheduledTime, isSample }: TriggerChoice,
   now: number,
 ): Promise<TriggerPeriod> {
   const record = ranSlotsOf(row, facts, now);
@@ -137,7 +124,7 @@ export async function planTrigger(
   const { periods, samples, isOpen } = await recentPeriods(store, row, record);
   const others = scheduledTime === 0 ? periodsAhead(own, periods, record, now) : [];
   const troubled =
-    scheduledTime === 0 && !hasOwnData && others.length === 0 ? troubledPeriod(own, periods, record, now) : undefined;
+    scheduledTime === 0 && !isSample && others.length === 0 ? troubledPeriod(own, periods, record, now) : undefined;
   const last = troubled && (record.ledger || (await findLeaders(store, row)).length > 0) ? troubled : undefined;
   if (last) others.push(last);
   let chosen = others.findLast(({ slot }) => slot > own.slot) ?? own;
@@ -147,21 +134,17 @@ export async function planTrigger(
   const [period, hasRun] = [nameOfPeriod(rule, chosen.nominal), record.ran.has(chosen.slot)];
   const refusal =
     (last && (await liveRepair(store, rule, last, facts.job))) ??
-    (hasRun && !hasOwnData ? await liveRepair(store, rule, known, facts.job) : undefined);
+    (hasRun && !isSample ? await liveRepair(store, rule, known, facts.job) : undefined);
   const work = [
     last && last !== chosen ? await workOf(store, record, last) : [],
     isRepair ? [] : await workOf(store, record, known),
   ].flat();
-  const againAt = hasRun ? undefined : laterTimeOf(chosen, record, now);
-  const isSample = hasOwnData && (wantsSample || !scheduledTime);
+  const againAt = hasRun || isSample ? undefined : laterTimeOf(chosen, record, now);
   const [sample] = await samplesWithWork(store, samples.get(chosen.slot) ?? []);
   const isForLeader = !hasRun && record.ledger === undefined && !scheduledTime && !isSample;
-  const isHalfDone = work.some(({ state }) => state === 'half_done');
-  const isOwed = hasOwnData && (hasRun ? isRepair || isHalfDone : !againAt && isDue(record, chosen.slot, now));
   return {
     ...(chosen !== own && { nominal: chosen.nominal }),
     isRepair,
-    isSample,
     refusal,
     preview: { period, work, runs_again_at: againAt ?? 0 },
     plan: [
@@ -176,8 +159,6 @@ export async function planTrigger(
             text: `the period of ${period} runs again at ${formatInstant(againAt)}, because this run comes before the scheduled time of that period`,
           })
         : [],
-      hasOwnData && !isSample ? noSampleRemark(period, isOwed) : [],
-      remark('UNCERTAIN', isSample && sampleWarning(period, isOwed)),
       remark('UNCERTAIN', !isSample && sample && repeatedSample(sample)),
     ].flat(),
   };
@@ -279,22 +260,8 @@ function otherPeriod(rule: PeriodRule, { nominal }: Period, isRepair: boolean): 
   return `the run is for the period of ${nameOfPeriod(rule, nominal)}, ${reason}; give --period to choose another`;
 }
 
-function noSampleRemark(period: string, isOwed: boolean): PlanRow[] {
-  const fact = isOwed
-    ? `this counts as the run for the period of ${period}, and starts any downstream schedules, even if its payload or parameters cover only part of the work`
-    : `this run has its own payload or parameters, but stands for the whole period of ${period}`;
-  return remark(isOwed ? 'UNCERTAIN' : 'NOTE', `${fact}; if it covers only some of the data, add --sample`);
-}
-
-function sampleWarning(period: string, isOwed: boolean): string {
-  const fact = `this run has its own payload or parameters, so it does not count for the period of ${period}`;
-  return isOwed
-    ? `${fact}, which stays open; give --period without --sample only to a run that does all of its work`
-    : fact;
-}
-
 export function repeatedSample({ id }: Pick<LastRun, 'id'>): string {
-  return `run ${id} with its own payload or parameters may have done part of this period, which runs again`;
+  return `the sample ${id} may have done part of this period, which runs again`;
 }
 
 function fateOf({ period, state }: Work, chosen: string): Fate {

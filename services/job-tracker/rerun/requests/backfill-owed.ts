@@ -73,7 +73,7 @@ export async function owedAmong(
   const [owed, deleted, unknown]: [Occurrence[], Occurrence[], Occurrence[]] = [[], [], []];
   for (const time of times) {
     // Without a ledger, the schedule would run its due times once more.
-    if (isDone(time) || isSampled(time) || (!ledger && time.at >= (row.nextAt ?? Infinity))) continue;
+    if (isDone(time) || (!ledger && time.at >= (row.nextAt ?? Infinity))) continue;
     if (hasRow(time) && (await isOpen(time))) owed.push(time);
     else if (ledger?.hasRun(time)) deleted.push(time);
     else (isUnknown(time) ? unknown : owed).push(time);
@@ -86,11 +86,12 @@ export async function owedAmong(
   const halfDone = [...deleted, ...owed].filter(isHalfDone).toSorted((a, b) => a.at - b.at);
   const gone = deleted.filter((time) => !isHalfDone(time));
   const [unseen, unfinished] = [gone.filter((time) => !wasHalfDone(time)), gone.filter(wasHalfDone)];
-  const sampled = times.filter((time) => isSampled(time) && !isDone(time));
   const open = owed.filter((time) => !isHalfDone(time));
+  const sampled = open.filter(isSampled);
   const rows = [
     dismissedRows(list, open, stored, ledger),
-    skippedRows(list, { unseen, unfinished, halfDone, sampled }, ledger),
+    skippedRows(list, { unseen, unfinished, halfDone }, ledger),
+    list('UNCERTAIN', sampled, `a sample may have done part of ${wordsFor(ledger).named(sampled)}, which runs again`),
     list('UNCERTAIN', unknown, unknownWarning(times, new Set(unknown), ledger)),
   ].flat();
   return {
@@ -159,16 +160,12 @@ function unknownWarning(
 /** The advice does not name --again, which would also repeat the succeeded times of the range. */
 function skippedRows(
   list: ListTimes,
-  skipped: Record<'unseen' | 'unfinished' | 'halfDone' | 'sampled', Occurrence[]>,
+  skipped: Record<'unseen' | 'unfinished' | 'halfDone', Occurrence[]>,
   ledger: Ledger | undefined,
 ): PlanRow[] {
-  const { unseen, unfinished, halfDone, sampled } = skipped;
+  const { unseen, unfinished, halfDone } = skipped;
   const { named, option } = wordsFor(ledger);
   const texts = new Map([
-    [
-      sampled,
-      `skipped ${named(sampled)}, because a run with its own payload or parameters may have done part of the work; retry the failed run by its id, or use lts schedule trigger ${option}`,
-    ],
     [
       unseen,
       `the runs for ${named(unseen)} were deleted by the retention; if one has failed, repeat it with lts schedule trigger ${option}`,

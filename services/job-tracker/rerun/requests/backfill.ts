@@ -26,6 +26,8 @@ export interface BackfillDeps extends PeriodListDeps {
   repairLocks: RepairLocks;
   /** The check of the jobs that the caller may start. */
   checkStart?: StartCheck | undefined;
+  /** Called for each run that this call creates. */
+  onStart?: () => unknown;
 }
 
 /** Maximum number of runs that one call creates. It equals the limit on a schedule's live runs. */
@@ -120,13 +122,16 @@ function listerOf(rule: PeriodRule | undefined): ListTimes {
     listed(fate, rule ? 'period' : 'time', times.slice(0, maxNames).map(nameOf), { count: times.length, text });
 }
 
-async function triggerAll({ schedules }: BackfillDeps, orders: readonly TriggerOrder[]): Promise<string[]> {
+async function triggerAll({ schedules, onStart }: BackfillDeps, orders: readonly TriggerOrder[]): Promise<string[]> {
   const ids: string[] = [];
   for (let at = 0; at < orders.length; at += runsPerChunk) {
     const results = await Promise.allSettled(
       orders.slice(at, at + runsPerChunk).map((order) => schedules.trigger(order)),
     );
-    for (const each of results) if (each.status === 'fulfilled') ids.push(each.value.instanceId);
+    for (const { value } of results.filter((each) => each.status === 'fulfilled')) {
+      ids.push(value.instanceId);
+      if (value.instanceId !== '' && !value.isResent) onStart?.();
+    }
     for (const each of results) if (each.status === 'rejected') throw withProgress(each.reason, ids, orders.length);
   }
   return ids;

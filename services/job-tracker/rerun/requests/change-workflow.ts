@@ -39,11 +39,12 @@ import { jobOf, type RunStateDeps } from '../../manage/run-state.js';
 import type { Cancellation } from '../../manage/cancellation.js';
 import { type StepPart, storedSteps } from '../../status/stored-steps.js';
 import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import type { ObstacleStore } from '../history/done-work.js';
+import { hasSavedWork, type ObstacleStore } from '../history/done-work.js';
 import { ofStep, reviewStep } from './rerun-obstacles.js';
 import { currentJobOf, currentStep, reviewLaterSteps } from './undone-work.js';
 import { judgePlan } from './judge-plan.js';
 import { maxParts, WorkRows } from './work-rows.js';
+import { findRejections, rejectionRows } from './rejections.js';
 
 export interface ChangeDeps {
   ownership: Pick<Ownership, 'require'>;
@@ -120,7 +121,7 @@ async function changeSteps(deps: ChangeDeps, row: InstanceRow, request: Change):
         ? await partsToRun(deps, workflow, request, steps)
         : partsToDecide(request, steps);
     const rows = added.length > 0 ? await reviewChange(deps, row, workflow, request, steps) : [];
-    const { plan, warnings, refusal } = judgePlan(rows, request.force);
+    const { plan, warnings, refusal } = judgePlan(rows, request);
     if (refusal) throw refusal;
     if (request.isDryRun) return { plan };
     reply = { plan, warnings };
@@ -179,14 +180,18 @@ async function reviewChange(
   const runs = change === 'WORKFLOW_CHANGE_RUN_STEP';
   const part = runs ? newest.get(step)?.part : parts.get(step);
   const done = steps.flatMap(({ name = '' }) => (parts.get(name)?.state === 'INSTANCE_STATE_SUCCEEDED' ? name : []));
-  const lists = runs ? [...listed('KEPT', 'step', done), ...listed('RUNS', 'step', [step])] : [];
+  const lists = runs
+    ? [...listed('KEPT', 'step', done), ...listed('RUNS', 'step', [step])]
+    : rejectionRows(await findRejections(store, row, [step]));
   if (part === undefined || !hasFailed(part)) return lists;
   const current = await currentJobOf(store, row);
   const affected = withFollowers(steps, [step]);
   const begun = steps.filter(
     ({ name = '', on_any_failure: isForAny }) => name !== step && newest.has(name) && (isForAny || affected.has(name)),
   );
-  const later = reviewLaterSteps(row.id, begun, (name) => affected.has(name), current);
+  const keepsWork =
+    !runs || done.some((name) => !begun.some((each) => each.name === name)) || (await hasSavedWork(store, part.id));
+  const later = reviewLaterSteps(row.id, keepsWork ? begun : [], (name) => affected.has(name), current);
   const run = runs ? await store.status.findInstance({ id: part.id }) : undefined;
   const own = run ? await reviewStep(store, run.id, currentStep(current, step)?.job) : [];
   const advice = forceReasonsOf(later.rows).length === 0 ? '; if all of its work is done, use lts step succeed' : '';

@@ -70,7 +70,10 @@ export function durableRerunOf(
   const waits = journal.entries.filter((each) => hasFailedParts(each) && each.followedBy !== undefined);
   const reopened = [...new Set([...steps, ...waits.map(({ name }) => name)])];
   return {
-    rerun: reopened.length === 0 ? null : { from_steps: reopened, succeeded_steps, skipped_steps, resumed_steps: [] },
+    rerun:
+      reopened.length === 0
+        ? null
+        : { from_steps: reopened, succeeded_steps, skipped_steps, resumed_steps: [], overruled: {} },
     obstacles,
   };
 }

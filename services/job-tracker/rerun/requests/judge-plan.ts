@@ -1,4 +1,4 @@
-import { forceAdvice } from '../../../../shared/errors/force-advice.js';
+import { adviceFor, type Consent } from '../../../../shared/errors/force-advice.js';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import { bounded, forceReasonsOf, type PlanRow, textsOf, withoutAdvice } from '../../../../shared/rerun/plan.js';
 
@@ -13,12 +13,13 @@ export interface Verdict {
 }
 
 /** Decides whether a repair with these rows may start. */
-export function judgePlan(rows: readonly PlanRow[], force: boolean): Verdict {
+export function judgePlan(found: readonly PlanRow[], { force, nothing_undone: isIntact }: Consent): Verdict {
+  const rows = found.filter((row) => !isIntact || row.force_reason !== 'UNDECLARED');
   const [plan, forceReasons] = [bounded(rows), forceReasonsOf(rows)];
   const obstacles = textsOf(rows.filter((row) => row.force_reason));
   const warnings = textsOf(rows.filter((row) => !row.force_reason));
   if (obstacles.length === 0) return { plan, warnings, refusal: undefined };
-  const message = `${forceReasons.join(', ')}: ${inOneLine(obstacles)}${forceAdvice}`;
+  const message = `${forceReasons.join(', ')}: ${inOneLine(obstacles)}${adviceFor(forceReasons)}`;
   return {
     plan,
     warnings: [`forced in spite of: ${inOneLine(obstacles.map((text) => withoutAdvice(text)))}`, ...warnings],

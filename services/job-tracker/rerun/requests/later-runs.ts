@@ -1,5 +1,7 @@
+import { hash } from 'node:crypto';
 import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import { type RunPeriod, withPeriods } from '../../schedule/periods/run-periods.js';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
+import { periodOfRow } from '../../schedule/periods/run-periods.js';
 import type { InstanceRow, WithStatus } from '../../store/status-store.js';
 import { runsEachPeriodOnce } from './rival-runs.js';
 
@@ -7,64 +9,79 @@ type Store = WithStatus<'findInstance' | 'listInstances' | 'findSchedule' | 'fin
 
 const pageRows = 1_000;
 
-/** Runs of one schedule, from the newest one down to `reached`. */
-interface ScheduleRuns {
-  /** Sequence number of the newest run, by period or scheduled time. */
+/** Runs of one task, from the newest one down to `reached`. */
+interface TaskRuns {
+  /** Sequence number of the newest run, by the key of its work. */
   newest: Map<string, number>;
-  /** The keys of `newest` by sequence number. */
-  keys: Map<number, string>;
   reached: number | undefined;
 }
 
+/** Returns a text that is equal for two single jobs of a task if they do the same work: by their period, or else their data. */
+export function workKeyOf(row: InstanceRow, job: Job__Output): string {
+  const { period } = periodOfRow(job, row);
+  if (period) return `${period.from} ${period.until}`;
+  const params = Object.entries(job.ext_params).toSorted(([a], [b]) => (a < b ? -1 : 1));
+  return hash('sha256', Buffer.concat([Buffer.from(JSON.stringify([row.type, params])), job.payload]));
+}
+
 /**
- * Finds out whether a task has run again since one of its runs ended: under its task_id or, for a schedule, for the
- * same scheduled time, or the same period if it runs once for each. Plain jobs with periods are compared by
- * them too. It caches its reads, so use it for one step only.
+ * Finds out whether the work of an ended run has run again. For a single job, that is a later one of its task with the
+ * same `workKeyOf`. For a schedule, it is a run for the same scheduled time, or for the same period if it runs once for
+ * each. It caches its reads, so use it for one step only.
  */
 export class LaterRuns {
   readonly #store: Store;
-  readonly #schedules = new Map<string, Promise<ScheduleRuns>>();
+  readonly #counts: (run: InstanceRow) => boolean;
+  readonly #tasks = new Map<string, Promise<TaskRuns>>();
 
-  constructor(store: Store) {
+  /** @param counts whether a later run counts */
+  constructor(store: Store, counts: (run: InstanceRow) => boolean) {
     this.#store = store;
+    this.#counts = counts;
   }
 
   /** Runs that only wait count as well. */
-  async has({ id, nodeGroup, taskId, scheduledAt, seq }: InstanceRow): Promise<boolean> {
-    const { status } = this.#store;
-    const isPlain = scheduledAt === 0;
-    if (isPlain && !decodeJob((await status.findJobs([id]))[0] ?? Buffer.alloc(0)).data_period)
-      return ((await status.findInstance({ nodeGroup, taskId }))?.seq ?? 0) > seq;
-    const name = `${taskId} ${isPlain}`;
-    const before =
-      this.#schedules.get(name) ?? Promise.resolve({ newest: new Map(), keys: new Map(), reached: Infinity });
-    const runs = before.then((read) => this.#readTo(seq, read, { nodeGroup, taskId }, isPlain));
-    this.#schedules.set(name, runs);
-    const { newest, keys } = await runs;
-    return (newest.get(keys.get(seq) ?? `${scheduledAt}`) ?? 0) > seq;
+  async has(row: InstanceRow): Promise<boolean> {
+    const { nodeGroup, taskId, scheduledAt, seq } = row;
+    const isSingle = scheduledAt === 0;
+    // Each run of `sendOrStart` has other messages.
+    if (row.passesMessages) return false;
+    if (isSingle && ((await this.#store.status.findInstance({ nodeGroup, taskId }))?.seq ?? 0) <= seq) return false;
+    const readsJobs = isSingle || (await runsEachPeriodOnce(this.#store, row));
+    const [key = ''] = (await this.#keysOf([row], readsJobs))[0] ?? [];
+    const name = `${taskId} ${isSingle}`;
+    const before = this.#tasks.get(name) ?? Promise.resolve({ newest: new Map(), reached: Infinity });
+    const runs = before.then((read) => this.#search(row, key, read, readsJobs));
+    this.#tasks.set(name, runs);
+    return ((await runs).newest.get(key) ?? 0) > seq;
   }
 
-  async #readTo(
-    seq: number,
-    { newest, keys, reached }: ScheduleRuns,
-    task: Pick<InstanceRow, 'nodeGroup' | 'taskId'>,
-    isPlain: boolean,
-  ): Promise<ScheduleRuns> {
+  /** Reads on until it has found the key, or has reached the run. */
+  async #search(row: InstanceRow, key: string, { newest, reached }: TaskRuns, readsJobs: boolean): Promise<TaskRuns> {
+    const { nodeGroup, taskId, seq } = row;
     let place = reached;
-    while (place !== undefined && place > seq) {
+    while (place !== undefined && place > seq && !newest.has(key)) {
       const before = place === Infinity ? undefined : place;
-      const page = await this.#store.status.listInstances({ ...task, states: [], before, limit: pageRows });
-      const runs: (InstanceRow & Partial<RunPeriod>)[] =
-        isPlain || (await runsEachPeriodOnce(this.#store, task))
-          ? await withPeriods(this.#store, page.rows)
-          : page.rows;
-      for (const { seq: each, scheduledAt, period } of runs) {
-        const ofPeriod = period ? [`${period.from} ${period.until}`] : [];
-        for (const key of ofPeriod) keys.set(each, key);
-        for (const key of [...ofPeriod, `${scheduledAt}`]) if (!newest.has(key)) newest.set(key, each);
-      }
+      const page = await this.#store.status.listInstances({ nodeGroup, taskId, states: [], before, limit: pageRows });
+      const runs = page.rows.filter(this.#counts);
+      for (const [at, keys] of (await this.#keysOf(runs, readsJobs)).entries())
+        for (const each of keys) if (!newest.has(each)) newest.set(each, runs[at]?.seq ?? 0);
       place = page.nextBefore;
     }
-    return { newest, keys, reached: place };
+    return { newest, reached: place };
+  }
+
+  /** Returns the keys of the work of each run, the most exact first. A sample does the work of no other run. */
+  async #keysOf(runs: readonly InstanceRow[], readsJobs: boolean): Promise<string[][]> {
+    if (!readsJobs) return runs.map(({ scheduledAt }) => [`${scheduledAt}`]);
+    const keys: string[][] = [];
+    while (keys.length < runs.length)
+      for (const bytes of await this.#store.status.findJobs(runs.slice(keys.length).map(({ id }) => id))) {
+        const [run, job] = [runs[keys.length] as InstanceRow, decodeJob(bytes)];
+        const ofTime = run.scheduledAt > 0 ? [`${run.scheduledAt}`] : [];
+        const ofWork = run.scheduledAt === 0 || job.data_period ? [workKeyOf(run, job)] : [];
+        keys.push(job.sample ? [run.id] : [...ofWork, ...ofTime]);
+      }
+    return keys;
   }
 }

@@ -13,7 +13,7 @@ import { LtsError } from '../../../../shared/errors/lts-error.js';
 import type { PeriodSummary } from '../../../../shared/grpc/generated/lts/v1/PeriodSummary.js';
 import { refuse } from '../../../../shared/job/field-checks.js';
 import { type PeriodFacts, type RanSlots, ranSlotsOf } from '../../schedule/periods/periods.js';
-import { closesPeriod, keptRuns, type LastRun, samplesWithWork } from '../../schedule/periods/run-periods.js';
+import { closesPeriod, keptRuns, type LastRun } from '../../schedule/periods/run-periods.js';
 import { RanTimes } from '../../schedule/ran-times.js';
 import { type RunWithPeriod, withListedPeriods } from '../../status/repairs/listed-periods.js';
 import { newestRuns } from '../../store/find-runs.js';
@@ -128,7 +128,5 @@ async function stateByRuns(
   if (run?.endedAt === 0) return ['live', run];
   if (run?.state === 'SUCCEEDED') return ['done', run];
   if (run) for (const each of whole) if (await closesPeriod(store, each)) return ['half_done', run];
-  const [sample] = await samplesWithWork(store, runs);
-  if (sample) return run ? ['uncertain', run] : ['uncertain'];
   return run ? [hasFailed(run) ? 'failed' : 'missing', run] : [];
 }

@@ -29,7 +29,7 @@ export async function optionalRerunOf(store: ObstacleStore, row: InstanceRow): P
   for (const run of (await withRepeated(store, row)).toReversed())
     for (const [name, { id }] of (await storedSteps(store, run, jobOf(run).rerun)).parts)
       if (names.includes(name)) runs.set(name, id);
-  const rerun = { ...decided, from_steps: [], resumed_steps: names };
+  const rerun = { ...decided, from_steps: [], resumed_steps: names, overruled: {} };
   const plan = planWorkflowRerun(steps, begun, rerun);
   const repeated = [...plan.keys()].filter((name) => plan.get(name) === 'WHOLE' && begun.has(name));
   const cost = repeated.length > 0 ? `, and the steps after them repeat their work: ${repeated.join(', ')}` : '';

@@ -4,10 +4,14 @@ import { closesPeriod, periodOfRow } from '../../schedule/periods/run-periods.js
 import { slotOfKind } from '../../schedule/periods/slots.js';
 import { parseLedger, withRepeated, withRun } from '../../schedule/periods/stored-ledger.js';
 import type { QueueStore } from '../../store/queue-store.js';
-import { rerunIdOf } from '../../store/rerun-id.js';
 import type { InstanceRow, WithStatus } from '../../store/status-store.js';
 
 type Store = Pick<QueueStore, 'changePastPeriods'> & ObstacleStore & WithStatus<'findPastPeriods'>;
+
+interface NewRun {
+  id: string;
+  job: Buffer;
+}
 
 interface LedgerChange {
   from: string;
@@ -27,7 +31,8 @@ export class PastReruns {
 
   /** Whether the rerun of a run may need an entry. */
   async concerns(row: InstanceRow, job: Buffer): Promise<boolean> {
-    if (row.parent !== undefined || !decodeJob(job).data_period) return false;
+    const { data_period: period, sample: isSample } = decodeJob(job);
+    if (row.parent !== undefined || !period || isSample) return false;
     return row.scheduledAt > 0 || (await this.#store.status.findPastPeriods(row.nodeGroup, row.taskId)) !== undefined;
   }
 
@@ -35,25 +40,27 @@ export class PastReruns {
    * Enters the rerun of a run, then starts it. The entry stays if `start` rejects, since the run may be stored. The
    * caller holds the task's repair lock.
    *
-   * @param job the job of the rerun
+   * @param rerun the id and the job of the new run
    */
-  async run<T>(row: InstanceRow, job: Buffer, start: () => Promise<T>, isRefused: (result: T) => boolean): Promise<T> {
-    const change = await this.#enter(row, job);
+  async run<T>(
+    row: InstanceRow,
+    rerun: NewRun,
+    start: () => Promise<T>,
+    isRefused: (result: T) => boolean,
+  ): Promise<T> {
+    const change = await this.#enter(row, rerun);
     const result = await start();
     if (change && isRefused(result)) await this.#write(row, { from: change.to, to: change.from });
     return result;
   }
 
-  async #enter(row: InstanceRow, job: Buffer): Promise<LedgerChange | undefined> {
+  async #enter(row: InstanceRow, { id, job }: NewRun): Promise<LedgerChange | undefined> {
     const { period } = periodOfRow(decodeJob(job), row);
     for (;;) {
       const from = (await this.#store.status.findPastPeriods(row.nodeGroup, row.taskId))?.periods;
       const slot = period && slotOfKind(parseLedger(from)?.kind ?? '', period);
       if (from === undefined || slot === undefined) return undefined;
-      const to = withRun((await closesPeriod(this.#store, row)) ? withRepeated(from, slot) : from, [
-        slot,
-        rerunIdOf(row),
-      ]);
+      const to = withRun((await closesPeriod(this.#store, row)) ? withRepeated(from, slot) : from, [slot, id]);
       if (await this.#write(row, { from, to })) return { from, to };
     }
   }

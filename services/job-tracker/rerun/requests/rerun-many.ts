@@ -2,24 +2,15 @@ import type { StartCheck } from '../../../../shared/access/job-rights.js';
 import { LtsError, toLtsError } from '../../../../shared/errors/lts-error.js';
 import { quoted } from '../../../../shared/errors/quoted.js';
 import { type Reason, reasons } from '../../../../shared/errors/reasons.js';
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
 import type { RetryJobsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/RetryJobsRequest.js';
 import type { RetriedJob } from '../../../../shared/grpc/generated/lts/v1/RetriedJob.js';
-import type { SubmitResult } from '../../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { asRepeated, decodeJob, encodeJob, withInstanceId } from '../../../../shared/grpc/codecs/job-codec.js';
 import { isId } from '../../../../shared/ids.js';
 import { checkJob } from '../../../../shared/job/check-job.js';
 import { groupForm } from '../../../../shared/job/job-names.js';
 import { isTaskId } from '../../../../shared/job/names/name-rule.js';
-import { isSchedule } from '../../../../shared/job/check-schedule.js';
-import { jobFieldNamed } from '../../../../shared/job/job-fields.js';
-import { unknownField } from '../../../../shared/job/unknown-field.js';
-import { fixedPeriodOf } from '../../../../shared/calendar/data-period.js';
 import { counted } from '../../../../shared/text/counted.js';
 import type { Clock } from '../../../../shared/time/clock.js';
-import { withLinkedTrace } from '../../../../shared/trace/job-bytes.js';
 import type { Ownership } from '../../lead/ownership.js';
-import { closesPeriod, periodOfRow } from '../../schedule/periods/run-periods.js';
 import { isFinal, type FinalState } from '../../store/instance-state.js';
 import { hasParts } from '../../queue/part-pages.js';
 import type { ObstacleStore } from '../history/done-work.js';
@@ -27,27 +18,27 @@ import type { LockTask, RepairLocks } from '../history/repair-locks.js';
 import type { Searches } from '../../status/searches.js';
 import type { InstanceRow, WithStatus } from '../../store/status-store.js';
 import type { ScheduleControl } from '../../manage/schedules/schedule-control.js';
-import type { TriggerOrder } from '../../manage/schedules/trigger-order.js';
 import type { Admission } from '../../admit/admission.js';
 import { causeOf } from '../../status/failure-cause.js';
 import { endedFilter } from '../../status/ended-filter.js';
 import { FailureStates, type RepairStore } from '../../status/repairs/failure-states.js';
 import { judgePlan } from './judge-plan.js';
 import { LaterRuns } from './later-runs.js';
-import { reviewRivals, RivalRuns, sampledWarning } from './rival-runs.js';
+import { reviewRivals, RivalRuns } from './rival-runs.js';
 import type { PastReruns } from './past-reruns.js';
 import { withExtent } from './rerun-extent.js';
 import { choosesSteps } from './rerun-of.js';
 import { rerunIdOf } from '../../store/rerun-id.js';
-import { taskOfStep } from '../../../../shared/workflow/step-elsewhere.js';
 import { enclosingRunOf, outermostRunOf } from '../../status/enclosing-run.js';
 import { RerunOrder, tokenForm } from './rerun-order.js';
 import { planRerun, type RerunPlan } from './rerun-plan.js';
 import { currentJobOf, type HandlerEntries } from './undone-work.js';
-import { hasDroppedWork } from '../history/withdrawn-rerun.js';
 import { pageSize } from '../../../../shared/grpc/pages.js';
-import { forceReasonsOf, type PlanRow } from '../../../../shared/rerun/plan.js';
+import { forceReasonsOf, listed, type PlanRow, remark } from '../../../../shared/rerun/plan.js';
 import { jobOf } from '../../manage/run-state.js';
+import { isWithdrawn, type RerunTarget, targetOf } from './rerun-target.js';
+import { withReruns } from '../../store/find-runs.js';
+import { startRerun, alreadyRerun, refused, placeInTask, type TaskPlace } from './start-rerun.js';
 
 const failedStates: readonly FinalState[] = ['FAILED', 'LOST', 'CANCELLED'];
 
@@ -112,17 +103,14 @@ async function rerunByFilter(
   const { store, clock, searches } = deps;
   const filter = { ...endedFilter(request), nodeGroup: request.node_group, limit: maxRows };
   const max = pageSize(request.page_size, maxRows, maxRows);
-  const [later, rivals] = [new LaterRuns(store), new RivalRuns(store)];
+  // A run that was cancelled has not done the work. If the filter selects it, its own rerun will.
+  const counts = (run: InstanceRow): boolean => !isWithdrawn(run) || filter.states.includes(run.state);
+  const [later, rivals] = [new LaterRuns(store, counts), new RivalRuns(store)];
   const isStillOwed = async (row: InstanceRow): Promise<boolean> => {
-    if ((await store.status.findInstance({ id: rerunIdOf(row) })) !== undefined) return false;
+    if ((await withReruns(store, [row])).slice(1).some(counts)) return false;
     return (await rivals.isOwed(row, filter.states)) ?? !(await later.has(row));
   };
   const warnings: string[] = [];
-  const hasNoSample = async (row: InstanceRow): Promise<boolean> => {
-    const sample = await rivals.sampleOf(row);
-    if (sample && warnings.length < maxWarnings) warnings.push(sampledWarning(row, sample));
-    return sample === undefined;
-  };
   const done: RerunPage = { answers: [], skipped: 0, warnings, nextToken: request.page_token };
   const order = new RerunOrder(
     (before) => searches.run(() => store.status.listInstances({ ...filter, before })),
@@ -143,7 +131,7 @@ async function rerunByFilter(
     const rows = owed.filter((row) => !repaired.includes(row));
     warnings.push(...repaired.slice(0, Math.max(0, maxWarnings - 1 - warnings.length)).map(repairedWarning));
     done.skipped += outermost.length - rows.length;
-    const answers = await rerunAll(deps, await where(rows, hasNoSample), request);
+    const answers = await rerunAll(deps, rows, request);
     done.answers.push(...answers);
     done.nextToken = order.token;
     if ((plansLength += JSON.stringify(answers.map(({ plan }) => plan)).length) > maxPlansLength) break;
@@ -194,9 +182,7 @@ async function rerunOne(deps: RerunDeps, request: RetryJobsRequest__Output): Pro
       `run ${id} succeeded, and no part of it failed; retry a failure inside a succeeded step by its own id`,
     );
   const outermost = await outermostRunOf(deps.store, row);
-  const answer = await deps.repairLocks.run(outermost, async () =>
-    rerunEnded(deps, row, outermost, await withExtent(deps.store, row, request)),
-  );
+  const [answer] = await deps.repairLocks.run(outermost, () => rerunAll(deps, [row], request, outermost));
   if (answer?.outcome === 'RETRY_OUTCOME_REJECTED') {
     const options = answer.plan && { forceReasons: forceReasonsOf(answer.plan) };
     throw new LtsError((answer.reason ?? 'INTERNAL') as Reason, answer.message ?? '', options);
@@ -204,61 +190,29 @@ async function rerunOne(deps: RerunDeps, request: RetryJobsRequest__Output): Pro
   return { answers: answer === undefined ? [] : [answer], nextToken: '', skipped: 0 };
 }
 
-async function rerunEnded(
-  deps: RerunDeps,
-  row: InstanceRow,
-  outermost: InstanceRow,
-  request: RetryJobsRequest__Output,
-): Promise<RerunAnswer | undefined> {
-  const { store } = deps;
-  const rerun = await store.status.findInstance({ id: rerunIdOf(row) });
-  const isDropped = rerun !== undefined && request.only_failed && (await hasDroppedWork(store, row, rerun));
-  const known = isDropped ? await store.status.findInstance({ id: rerunIdOf(rerun) }) : rerun;
-  if (known !== undefined) return { row, ...alreadyRerun(known.id) };
-  const isRepeat = row.state === 'SUCCEEDED' && (!request.only_failed || choosesSteps(request));
-  const rivals = isRepeat ? [] : await reviewRivals(new RivalRuns(store), row, outermost);
-  const [answer] = await rerunAll(deps, [rerun ?? row], request, { row, outermost, rivals });
-  return answer && { ...answer, row };
-}
-
 /**
  * Plans all reruns, then starts them in the order of the rows.
  *
- * @param named the run whose work a single rerun keeps, with the run around it and the rows about its period
+ * @param outermost for the rerun of a named run: the run around it, or that run itself
  */
 async function rerunAll(
   deps: RerunDeps,
   rows: readonly InstanceRow[],
   request: RetryJobsRequest__Output,
-  named?: { row: InstanceRow; outermost: InstanceRow; rivals: PlanRow[] },
+  outermost?: InstanceRow,
 ): Promise<RerunAnswer[]> {
-  const planOf = async (row: InstanceRow): Promise<RerunPlan> => {
-    if (request.dry_run && !named) deps.checkStart?.((await currentJobOf(deps.store, row)) ?? jobOf(row));
-    const { again, rows: found } = await planRerun(
-      deps,
-      row,
-      named ? request : await withExtent(deps.store, row, request),
-    );
-    return {
-      again,
-      rows: readable(deps, row, [...(named ? readable(deps, named.outermost, named.rivals) : []), ...found]),
-    };
-  };
   const planned = await Promise.all(
-    rows.map(async (row) => {
-      const stored = (await deps.store.status.findInstance({ id: row.id })) ?? row;
-      const plan = await planOf(stored.erased ? stored : (named?.row ?? stored)).catch((error: unknown) =>
-        toLtsError(error),
-      );
-      const job = stored.job ?? Buffer.alloc(0);
-      return { row, job, plan, hasLedger: await deps.pastReruns.concerns(row, job) };
-    }),
+    rows.map(async (row) => ({
+      row,
+      rerun: await prepare(deps, row, request, outermost).catch((error: unknown) => toLtsError(error)),
+    })),
   );
-  const start = async ({ row, job, plan, hasLedger }: (typeof planned)[number]): Promise<RerunAnswer> => {
-    if (plan instanceof LtsError) return { row, ...refused(plan, rerunIdOf(row)) };
-    const verdict = judgePlan(plan.rows, request.force);
-    if (verdict.refusal) return { row, plan: verdict.plan, ...refused(verdict.refusal, rerunIdOf(row)) };
-    const outcome = request.dry_run ? {} : await runAgain(deps, { row, job, hasLedger }, request.payload, plan.again);
+  const start = async ({ row, rerun }: (typeof planned)[number]): Promise<RerunAnswer> => {
+    if (rerun instanceof LtsError) return { row, ...refused(rerun, rerunIdOf(row)) };
+    if (rerun.known) return { row, ...alreadyRerun(rerun.id) };
+    const verdict = judgePlan(rerun.rows, request);
+    if (verdict.refusal) return { row, plan: verdict.plan, ...refused(verdict.refusal, rerun.id) };
+    const outcome = request.dry_run ? {} : await startRerun(deps, rerun, request.payload, rerun.again);
     const runs = request.dry_run || outcome.outcome === 'RETRY_OUTCOME_ACCEPTED';
     const message = verdict.warnings.join('; ');
     return { row, ...(message && { message }), ...(runs && { plan: verdict.plan }), ...outcome };
@@ -267,9 +221,37 @@ async function rerunAll(
   for (const each of planned) {
     answers.push(start(each));
     // A run of a schedule is stored only after reads, which the next run would overtake.
-    if (each.row.scheduledAt > 0 || each.hasLedger) await Promise.all(answers);
+    if (each.row.scheduledAt > 0 || ('hasLedger' in each.rerun && each.rerun.hasLedger)) await Promise.all(answers);
   }
   return Promise.all(answers);
+}
+
+type PreparedRerun = RerunTarget & RerunPlan & TaskPlace & { hasLedger: boolean };
+
+/** Makes all reads for the rerun of one run. */
+async function prepare(
+  deps: RerunDeps,
+  listedRow: InstanceRow,
+  asked: RetryJobsRequest__Output,
+  outermost: InstanceRow | undefined,
+): Promise<PreparedRerun> {
+  const { store } = deps;
+  const row = (await store.status.findInstance({ id: listedRow.id })) ?? listedRow;
+  const target = await targetOf(store, row, asked);
+  const { source, known, isSample } = target;
+  const fresh = { ...target, again: { repeats: '', rerun: null }, rows: [], waitsInLine: true, hasLedger: false };
+  if (known) return fresh;
+  if (asked.dry_run && !outermost) deps.checkStart?.((await currentJobOf(store, row)) ?? jobOf(row));
+  if (isSample && !row.erased) return { ...fresh, rows: listed('RUNS', 'new_run', [row.taskId]) };
+  const request = await withExtent(store, source, asked);
+  const { again, rows } = await planRerun(deps, source, request);
+  const isRepeat = row.state === 'SUCCEEDED' && (!asked.only_failed || choosesSteps(request));
+  const ofPeriod =
+    outermost && !isRepeat ? readable(deps, outermost, await reviewRivals(new RivalRuns(store), row, outermost)) : [];
+  const place = await placeInTask(deps, source, request.payload);
+  const behind = remark('NOTE', place.behind && `it starts after run ${place.behind} of the same task`);
+  const hasLedger = await deps.pastReruns.concerns(source, source.job ?? Buffer.alloc(0));
+  return { ...target, ...place, hasLedger, again, rows: readable(deps, row, [...ofPeriod, ...rows, ...behind]) };
 }
 
 /** Hides the texts about a workflow from a caller without a role in all of its groups, since they name work there. */
@@ -281,159 +263,6 @@ function readable({ checkStart }: RerunDeps, run: InstanceRow, rows: PlanRow[]):
     const text = 'the details are hidden, because you need a role in all groups of the workflow';
     return rows.map((row) => (row.text && !row.subject ? { ...row, text } : row));
   }
-}
-
-type Outcome = Omit<RetriedJob, 'instance'>;
-
-async function runAgain(
-  deps: RerunDeps,
-  { row, job, hasLedger }: { row: InstanceRow; job: Buffer; hasLedger: boolean },
-  payload: Buffer | undefined,
-  again: InheritedFields,
-): Promise<Outcome> {
-  const id = rerunIdOf(row);
-  try {
-    // Earlier releases stored bytes that decode as another job once fields are cut out of them.
-    unknownField(job);
-    if (row.scheduledAt > 0) {
-      const { nodeGroup, taskId } = row;
-      if ((await deps.store.status.findSchedule(nodeGroup, taskId)) !== undefined)
-        return await trigger(deps, row, job, payload, again);
-      if (job.length === 0)
-        throw new LtsError(
-          'NOT_FOUND',
-          `the schedule of task ${taskId} has ended, and run ${row.id} has no copy of its job; submit the job again`,
-        );
-    }
-    deps.checkStart?.(decodeJob(job));
-    const now = deps.clock.now();
-    const { bytes, dueAt } = oneShotOf(row, withTaskOfPart(row, job), id, payload, now);
-    const admit = (): Promise<Outcome> => admitRerun(deps, asRepeated(withLinkedTrace(bytes), again), id, dueAt);
-    return await (hasLedger ? deps.pastReruns.run(row, bytes, admit, hasNoRun) : admit());
-  } catch (error) {
-    return refused(toLtsError(error), id);
-  }
-}
-
-async function admitRerun({ admission }: RerunDeps, job: Buffer, id: string, dueAt: number): Promise<Outcome> {
-  try {
-    return toOutcome(await admission.rerun(job, id, dueAt), id);
-  } catch (error) {
-    return refused(toLtsError(error), id);
-  }
-}
-
-function hasNoRun({ new_instance_id: id }: Outcome): boolean {
-  return id === undefined;
-}
-
-/** Fields that the new run inherits from the ended one. */
-type InheritedFields = RerunPlan['again'];
-
-/** Reruns a run of a live schedule as a manual run for the same scheduled time, under the rules of the schedule. */
-async function trigger(
-  { store, schedules, checkStart }: RerunDeps,
-  row: InstanceRow,
-  job: Buffer,
-  payload: Buffer | undefined,
-  again: InheritedFields,
-): Promise<Outcome> {
-  const { nodeGroup, taskId, scheduledAt: scheduledTime } = row;
-  const instanceId = rerunIdOf(row);
-  const { pin } = decodeJob(job);
-  await schedules.trigger({
-    pin: pin && { ...pin, process_id: '' },
-    nodeGroup,
-    taskId,
-    instanceId,
-    scheduledTime,
-    payload,
-    extParams: {},
-    checkStart,
-    mayBeEarly: !row.manual,
-    isRepair: !(await closesPeriod(store, row)),
-    // A scheduled time that never ran may have no stored job.
-    nominal: job.length === 0 ? undefined : decodeJob(job).nominal_time || scheduledTime,
-    given: job.length === 0 ? undefined : { ...givenIn(decodeJob(job), scheduledTime), ...again },
-  });
-  return { outcome: 'RETRY_OUTCOME_ACCEPTED', new_instance_id: instanceId };
-}
-
-/** Returns the fields that a rerun keeps, because the schedule may have changed since. */
-function givenIn(
-  job: Job__Output,
-  scheduledAt: number,
-): Omit<NonNullable<TriggerOrder['given']>, keyof InheritedFields> {
-  const { payload, content_type, ext_params, data_period: period, time_zone: zone } = job;
-  return {
-    payload,
-    content_type,
-    ext_params,
-    ...(job.sample && { sample: true }),
-    ...(period && { data_period: fixedPeriodOf(period, zone, scheduledAt) }),
-  };
-}
-
-/** Gives a part that is rerun alone a task of its own, because parts of different runs have the same names. */
-function withTaskOfPart({ parent, taskId }: InstanceRow, job: Buffer): Buffer {
-  return parent === undefined ? job : encodeJob({ ...decodeJob(job), task_id: taskOfStep(parent, taskId) });
-}
-
-/** Builds the one-time job of a rerun. Its runner sees the same scheduled time again. */
-function oneShotOf(
-  { scheduledAt, createdAt }: InstanceRow,
-  stored: Buffer,
-  id: string,
-  payload: Buffer | undefined,
-  now: number,
-): { bytes: Buffer; dueAt: number } {
-  const job = decodeJob(stored);
-  const dueAt = scheduledAt > 0 ? scheduledAt : job.trigger_time > 0 ? Math.max(job.trigger_time, createdAt) : now;
-  if (payload === undefined && !isSchedule(job) && !job.data_period)
-    return { bytes: withInstanceId(stored, id), dueAt };
-  // The period gets fixed bounds, because the rerun may lack the zone or the due time from which they follow.
-  const { period = null, nominal, isGiven } = periodOfRow(job, { scheduledAt, createdAt });
-  const time = period && !isGiven && { nominal_time: nominal };
-  const changed = {
-    ...job,
-    instance_id: id,
-    data_period: period,
-    ...time,
-    ...(payload === undefined ? {} : { payload }),
-  };
-  if (!isSchedule(job)) return { bytes: encodeJob(changed), dueAt };
-  const oneShot = Object.entries(changed).filter(([field]) => jobFieldNamed(field)?.kind !== 'timetable');
-  return { bytes: encodeJob({ ...Object.fromEntries(oneShot), trigger_time: dueAt }), dueAt };
-}
-
-function toOutcome(result: SubmitResult, id: string): Outcome {
-  if (result.outcome === 'SUBMIT_OUTCOME_ACCEPTED' || result.outcome === 'SUBMIT_OUTCOME_REPLACED')
-    return { outcome: 'RETRY_OUTCOME_ACCEPTED', new_instance_id: id };
-  if (result.outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED')
-    return {
-      outcome: 'RETRY_OUTCOME_DUPLICATE_IGNORED',
-      existing_instance_id: result.existing_instance_id ?? '',
-    };
-  const reason = (result.reason ?? '') in reasons ? (result.reason as Reason) : 'INTERNAL';
-  return refused(new LtsError(reason, result.message ?? '', { owner: result.owner ?? '' }), id);
-}
-
-/**
- * Converts a refusal to an outcome. A transient error, such as a group that moves to another tracker, fails the whole
- * call, which may be repeated.
- */
-function refused(error: LtsError, id: string): Outcome {
-  const { reason, message } = error;
-  // A concurrent call has rerun it first, with another payload.
-  if (reason === 'INSTANCE_ID_CONFLICT') return alreadyRerun(id);
-  if (reason === 'INTERNAL' || transientCodes.has(reasons[reason].code)) throw error;
-  return { outcome: 'RETRY_OUTCOME_REJECTED', reason, message };
-}
-
-const transientCodes = new Set<number>([reasons.NOT_OWNER.code, reasons.STALE_EPOCH.code]);
-
-function alreadyRerun(id: string): Outcome {
-  return { outcome: 'RETRY_OUTCOME_ALREADY_RETRIED', new_instance_id: id };
 }
 
 /** Validates a request. Throws INVALID_ARGUMENT. */
@@ -457,6 +286,8 @@ function check(request: RetryJobsRequest__Output): void {
   if (!tokenForm.test(token)) refuse(`page_token is ${quoted(token)}; use next_page_token of the answer before`);
   if (request.from_start && (request.only_failed || choosesSteps(request)))
     refuse('from_start keeps nothing; leave it out, or leave out only_failed and the steps');
+  if (request.sample && (request.only_failed || choosesSteps(request)))
+    refuse('a sample keeps no work; leave out only_failed and the steps');
   if (request.with_repaired && request.skip_repaired) refuse('give only one of skip_repaired and with_repaired');
   if (payload !== undefined) checkJob({ task_id: 'retry', node_group: nodeGroup, payload });
   // An omitted id must not select all failed jobs.

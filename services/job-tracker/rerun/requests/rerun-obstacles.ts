@@ -32,6 +32,7 @@ import { lateSuccess, lateSuccessOfParts } from './late-success.js';
 import { jobOf } from '../../manage/run-state.js';
 import { type CurrentJob, currentStep, reviewLaterSteps, reviewUndoneSteps } from './undone-work.js';
 import { durableObstacles } from './durable-rerun.js';
+import { undoingSteps } from '../../../../shared/workflow/undoes.js';
 
 export const gapObstacle: PlanRow[] = obstacle(
   'UNKNOWN',
@@ -134,6 +135,8 @@ export async function proxyObstacle(
 export interface RerunSteps {
   /** The runs of the steps that would go on, by name. */
   resumed: Map<string, string>;
+  /** Whether the rerun keeps work of any step. */
+  keepsAny: boolean;
   /** A step that would run, although only a deleted run knew its outcome. */
   unknown: string | undefined;
   /** The review of the steps that have followed the failures. */
@@ -159,7 +162,10 @@ export async function stepsOf(
   const decided = new Set([...(rerun?.succeeded_steps ?? []), ...(rerun?.skipped_steps ?? [])]);
   const resumed = [...parts].filter(([name]) => plan.get(name) === 'RESUME' && !decided.has(name));
   // A handler that is kept or goes on still has the failure that it is for.
-  const repeated = steps.filter(({ name = '' }) => parts.has(name) && plan.get(name) === 'WHOLE');
+  const undoing = undoingSteps(steps, begun);
+  const repeated = steps.filter(
+    ({ name = '' }) => parts.has(name) && (plan.get(name) === 'WHOLE' || undoing.has(name)),
+  );
   const later = reviewLaterSteps(row.id, repeated, (name) => begun.get(name)?.end !== 'SUCCEEDED', current);
   const unfinished = [...parts].filter(([name]) => begun.get(name)?.end === 'FAILED' && plan.get(name) !== 'RESUME');
   const aftermath = withFollowers(steps, later.names);
@@ -169,7 +175,10 @@ export async function stepsOf(
     const id = parts.get(name)?.id;
     return plan.get(name) === 'RESUME' && id !== undefined && hasSavedWork(store, id);
   };
+  let keepsAny = false;
+  for (const name of begun.keys()) keepsAny ||= await keepsWork(name);
   return {
+    keepsAny,
     resumed: new Map(resumed.map(([name, { id }]) => [name, id])),
     unknown: [...begun].find(
       ([name, { cause }]) =>

@@ -44,6 +44,7 @@ export function rerunOf(
     succeeded_steps: [...chosen.succeeded_steps, ...kept(before.succeeded_steps)],
     skipped_steps: [...chosen.skipped_steps, ...kept(before.skipped_steps)],
     resumed_steps: [],
+    overruled: {},
   };
   return choosesSteps(rerun) ? rerun : null;
 }

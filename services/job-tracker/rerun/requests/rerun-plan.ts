@@ -44,6 +44,7 @@ import { currentJobOf, currentStep, type HandlerEntries, reviewHandler } from '.
 import { withdrawnRerun } from '../history/withdrawn-rerun.js';
 import { cutOff, maxParts, WorkRows } from './work-rows.js';
 import { hasParts } from '../../queue/part-pages.js';
+import { findRejections, overruledIn, rejectionRows } from './rejections.js';
 
 type Store = ObstacleStore & WithStatus<'findSchedule' | 'listInstances' | 'countMessages'>;
 
@@ -82,11 +83,15 @@ export async function planRerun(
       ...remark('RUNS', 'its downstream schedules start again, except those that run once for each data period'),
     );
   const isChosen = choosesSteps(request);
-  const decided = job.workflow ? (await storedSteps(store, row, job.rerun)).rerun : {};
+  const stored = job.workflow ? await storedSteps(store, row, job.rerun) : undefined;
   const durable = journal && durableRerunOf(row, journal, request);
   const isNamedSuccess = row.state === 'SUCCEEDED' && request.instance_id !== '' && !isChosen;
   const optional = job.workflow && isNamedSuccess ? await optionalRerunOf(store, row) : undefined;
-  const rerun = durable ? durable.rerun : (optional?.rerun ?? rerunOf(job, decided, request));
+  const chosen = durable ? durable.rerun : (optional?.rerun ?? rerunOf(job, stored?.rerun ?? {}, request));
+  const rejections = stored
+    ? await findRejections(store, row, [...request.succeeded_steps, ...request.skipped_steps])
+    : {};
+  const rerun = chosen && { ...chosen, overruled: overruledIn(chosen, { ...stored?.overruled, ...rejections }) };
   const { sharding, obstacle: ofShards } = await editedShards(store, row, job);
   const edits = [...obstacle('CHANGED', ofShards), ...(await editedSteps(store, row, rerun))];
   const handler = await reviewHandler(store, catalog, row);
@@ -97,6 +102,7 @@ export async function planRerun(
     isDeleted || (await hasFailedForGap(store, row)) ? gapObstacle : [],
     remark('NOTE', sharding && 'the retry keeps the shards of the ended run, not those of the edit'),
     edits,
+    rejectionRows(rejections),
     durable?.obstacles ?? [],
     own,
     await repeatedCode(store, row, job, hasSteps),
@@ -171,7 +177,12 @@ async function reviewSteps(
   handler: PlanRow[],
 ): Promise<PlanRow[]> {
   const current = await currentJobOf(store, row);
-  const { resumed, unknown, unfinished, later, keptUndone, redoesWork } = await stepsOf(store, row, rerun, current);
+  const { resumed, unknown, unfinished, later, keptUndone, redoesWork, keepsAny } = await stepsOf(
+    store,
+    row,
+    rerun,
+    current,
+  );
   for (const [name, id] of optional?.runs ?? []) resumed.set(name, id);
   if (!isChosen && row.state === 'SUCCEEDED' && resumed.size === 0 && !optional) {
     const [name, id] = [...unfinished][0] ?? [];
@@ -191,7 +202,7 @@ async function reviewSteps(
     );
   }
   const lost = unknown ?? rerun?.resumed_steps?.find((name) => !resumed.has(name));
-  const reviews = [...later, ...handler].flatMap((each) =>
+  const reviews = [...(keepsAny ? later : []), ...handler].flatMap((each) =>
     each.force_reason && isChosen && redoesWork ? remark('NOTE', withoutAdvice(each.text)) : each,
   );
   const after = [...keptUndone, ...reviews];

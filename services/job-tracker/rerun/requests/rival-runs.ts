@@ -1,7 +1,6 @@
 import { fixedPeriodOf } from '../../../../shared/calendar/data-period.js';
 import { repeatedSample } from '../../manage/schedules/trigger-period.js';
 import { obstacle, type PlanRow, remark } from '../../../../shared/rerun/plan.js';
-import { nameOfBounds } from '../../../../shared/calendar/period-names.js';
 import type { RunWithPeriod } from '../../status/repairs/listed-periods.js';
 import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import type { ObstacleStore } from '../history/done-work.js';
@@ -130,11 +129,6 @@ function rivalObstacle({ id, state, endedAt }: InstanceRow): string {
 
 function isSampleIn(runs: readonly RunWithPeriod[], { id }: InstanceRow): boolean {
   return runs.some((run) => run.id === id && run.isSample);
-}
-
-/** Says why a rerun by filter leaves a run out. */
-export function sampledWarning({ id, taskId }: InstanceRow, { period }: RunWithPeriod): string {
-  return `skipped the period of ${period && nameOfBounds(period)} of ${taskId}, because a run with its own payload or parameters may have done part of it; to run it: lts job retry ${id}`;
 }
 
 /** Returns the rows about the other runs of its period, for the rerun of a named run. */

@@ -1,7 +1,7 @@
 /* Reviews the retry of a step, shard or part by its own id against the steps that have undone work around it. */
 import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.js';
 import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.js';
-import { obstacle, type PlanRow, remark, withoutAdvice } from '../../../../shared/rerun/plan.js';
+import { obstacle, type PlanRow, withoutAdvice } from '../../../../shared/rerun/plan.js';
 import { stepOfPart } from '../../../../shared/workflow/changed-steps.js';
 import { withFollowers } from '../../../../shared/workflow/order-steps.js';
 import { forEachOfRun, withItemSteps } from '../../../../shared/workflow/step-items.js';
@@ -31,7 +31,7 @@ interface Level {
 }
 
 /**
- * Returns an obstacle for each undo of a step on which the retried run builds, and a note for an undo that names no steps.
+ * Returns an obstacle for each step that may have undone work on which the retried run builds.
  *
  * @param keepsWork whether the retry keeps the work that the run itself has saved
  */
@@ -94,8 +94,12 @@ async function reviewLevel(
     const advice = `run that workflow again from ${kept.join(', ')}; use "lts job retry ${newest.id} ${fromStepOptions(kept)}"`;
     rows.push(...obstacle('CHANGED', `${undoneFact(run.id, step, kept)}; ${advice}`));
   }
+  let buildsOnAny = false;
+  for (const each of begun.keys()) buildsOnAny ||= await buildsOn(each);
+  if (!buildsOnAny) return rows;
   const later = reviewLaterSteps(run.id, unnamed, (each) => begun.get(each)?.end !== 'SUCCEEDED', current).rows;
-  return [...rows, ...later.flatMap((row) => (row.force_reason ? remark('NOTE', withoutAdvice(row.text)) : []))];
+  const advice = `if it has, use "lts job retry ${run.id} --from-start"`;
+  return [...rows, ...later.map((row) => ({ ...row, text: `${withoutAdvice(row.text)}; ${advice}` }))];
 }
 
 /** Whether a step handles a failure beside an undo, as a notice does. The undo of a failed fallback comes after it. */

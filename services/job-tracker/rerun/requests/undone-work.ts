@@ -1,6 +1,6 @@
 /*
- * Reviews the steps and the failure handler that have followed a failure. One that undoes work is an obstacle to going
- * on, and any other gets a note. `undoes` counts from the definition that ran and from the current one, so that it can be
+ * Reviews the steps and the failure handler that have followed a failure. One that undoes work, or does not say
+ * whether it does, is an obstacle to going on. `undoes` counts from the definition that ran and from the current one, so that it can be
  * set after the failure. If they disagree, true wins.
  */
 import { type Failure, failureInput } from '../../../../shared/definitions/failure.js';
@@ -9,7 +9,7 @@ import type { FailureHandler } from '../../../../shared/grpc/generated/lts/v1/Fa
 import type { Job, Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
 import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.js';
 import { declaredUndoes, followsFailure } from '../../../../shared/workflow/undoes.js';
-import { obstacle, type PlanRow, remark } from '../../../../shared/rerun/plan.js';
+import { obstacle, type PlanRow } from '../../../../shared/rerun/plan.js';
 import type { ObstacleStore } from '../history/done-work.js';
 import { hasParts } from '../../queue/part-pages.js';
 import type { InstanceRow, WithStatus } from '../../store/status-store.js';
@@ -24,7 +24,8 @@ export interface HandlerEntries {
 }
 
 const undoneText = 'may have undone earlier work; if it has, retry with --from-start';
-const noteText = 'is assumed to undo nothing (if it does, give it undoes: true)';
+const undeclaredText =
+  'does not state in undoes whether it has undone earlier work; if it has, retry with --from-start';
 
 export async function currentJobOf(
   store: WithStatus<'findSchedule'>,
@@ -51,20 +52,12 @@ export function reviewLaterSteps(
 ): { rows: PlanRow[]; names: string[] } {
   const [rows, names]: [PlanRow[], string[]] = [[], []];
   for (const step of steps) {
-    const { name = '', after = [] } = step;
+    const { name = '' } = step;
     const declared = [step, currentStep(current, name) ?? {}].map(declaredUndoes);
-    const isHandler = after.some((edge) => edge.when === 'EDGE_WHEN_FAILURE' && hasFailed(edge.step ?? ''));
-    const undone = `step ${name} of run ${runId} has run, and ${undoneText}`;
-    if (declared.includes(true)) rows.push(...obstacle('CHANGED', undone));
-    else if (isHandler && !declared.includes(false))
-      rows.push(...obstacle('CHANGED', `${undone}, and if it only notifies, give it undoes: false`));
+    const fact = `step ${name} of run ${runId} has run`;
+    if (declared.includes(true)) rows.push(...obstacle('CHANGED', `${fact}, and ${undoneText}`));
     else if (followsFailure(step, hasFailed))
-      rows.push(
-        ...remark(
-          'NOTE',
-          `step ${name} has run after the failure${declared.includes(false) ? '' : `, and ${noteText}`}`,
-        ),
-      );
+      rows.push(...obstacle('UNDECLARED', !declared.includes(false) && `${fact}, and ${undeclaredText}`));
     else continue;
     names.push(name);
   }
@@ -120,7 +113,7 @@ export async function reviewHandler(
   const entry = entries.find(({ type }) => type === row.type) ?? entries.find(({ type }) => type === '*');
   const failure = JSON.parse(jobOf(handler).inputs[failureInput] ?? '{}') as Partial<Failure>;
   const subject = `its failure handler ${handler.type} (${handler.id})`;
-  return failure.undoes || entry?.undoes
-    ? obstacle('CHANGED', `${subject} ${undoneText}`)
-    : remark('NOTE', `${subject} ${noteText}`);
+  if (failure.undoes || entry?.undoes) return obstacle('CHANGED', `${subject} ${undoneText}`);
+  const isHarmless = failure.undoes === false || entry?.undoes === false || entry?.type === '*';
+  return obstacle('UNDECLARED', !isHarmless && `${subject} ${undeclaredText}`);
 }

@@ -5,9 +5,10 @@ import { isManual } from '../../store/task-key.js';
 import { firingTimes } from '../calendars.js';
 import { decideFire, decideOverdue, type DueSchedule, type FireDecision, lastAtAfter } from '../decide-fire.js';
 import type { Ledger } from './ledger.js';
-import type { Occurrence, PeriodTimes, SlotTime } from './period-times.js';
+import type { Occurrence, SlotTime } from './period-times.js';
 import { ledgerOf, type PeriodFacts } from './periods.js';
 import { jobFor } from './run-periods.js';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 
 /** Maximum overdue slots of one fire. */
 const maxOverdue = 100;
@@ -29,7 +30,7 @@ export function decidePeriods(due: Due, facts: PeriodFacts, now: number, newId: 
   const decision =
     overdue.size > 0
       ? decideOverdue(due, overdue, newId)
-      : decideFire(withPeriodTimes(due, times, ledger, now), now, newId);
+      : decideFire(withPeriodTimes(due, facts, ledger, now), now, newId);
   const occurrenceAt = (time: number): Occurrence => overdue.get(time) ?? times.at(time);
   for (const run of decision.runs) {
     const { nominal, slots } = occurrenceAt(run.scheduledAt);
@@ -64,7 +65,7 @@ function byScheduledTime(overdue: readonly SlotTime[], { lastAt = -1 }: Schedule
   return found;
 }
 
-function withPeriodTimes(due: Due, times: PeriodTimes, ledger: Ledger | undefined, now: number): DueSchedule {
+function withPeriodTimes(due: Due, { times, job }: PeriodFacts, ledger: Ledger | undefined, now: number): DueSchedule {
   const { isShifted } = times;
   // Times that meet at the end of the schedule all run.
   const plan = isShifted && due.plan.endAt !== 0 ? { ...due.plan, endAt: due.plan.endAt + maxShiftDays } : due.plan;
@@ -74,15 +75,19 @@ function withPeriodTimes(due: Due, times: PeriodTimes, ledger: Ledger | undefine
     plan,
     timetable: firingTimes(open, plan, due.timetable, now),
     hasLedger: ledger !== undefined,
+    isOwed: times.isOncePerPeriod,
     isQueued: (time) =>
-      (isShifted && time % 1_000 > 0) || time <= (ledger?.caughtUpAt ?? -1) || waitsForManual(due, ledger, time),
+      (isShifted && time % 1_000 > 0) || time <= (ledger?.caughtUpAt ?? -1) || waitsForOthers(due, job, ledger, time),
   };
 }
 
-/** Whether the only time of a period meets manual runs, none of which does its work. COVER_EARLY asks to end them. */
-function waitsForManual({ plan, live }: Due, ledger: Ledger | undefined, time: number): boolean {
-  if (!ledger?.times.isOncePerPeriod || plan.blocking.strategy === 'COVER_EARLY') return false;
-  if (!live.some(({ taskKey }) => isManual(taskKey))) return false;
+/** Whether the only time of a period waits for the live runs, unless one of them does its work ahead of that time. */
+function waitsForOthers({ plan, live }: Due, job: Buffer, ledger: Ledger | undefined, time: number): boolean {
+  if (!ledger?.times.isOncePerPeriod || live.length === 0 || plan.blocking.strategy === 'COVER_EARLY') return false;
+  const { strategy, limit } = decodeJob(job).blocking_policy ?? {};
+  const asksToDrop =
+    strategy === 'BLOCKING_STRATEGY_DISCARD_LATER' || (strategy === 'BLOCKING_STRATEGY_SERIAL' && limit !== 0);
+  if (asksToDrop && !live.some(({ taskKey }) => isManual(taskKey))) return false;
   const [slot, extraId] = ledger.entries.extra ?? [];
   return slot !== ledger.times.at(time).slots[0] || !live.some(({ id }) => id === extraId);
 }

@@ -109,12 +109,6 @@ export class Ledger {
     );
   }
 
-  /** Returns the text after a sample for a time without a run. Its outcome is unknown once the sample is deleted. */
-  withSample(time: number): string {
-    this.#addUnknown([time, time]);
-    return this.text();
-  }
-
   /** Adds the runs from before this ledger. A single time that passed between two schedules is MISSED. */
   inherit({ unknown = [], ran, runs, reopened, repeated, others, pending }: Inherited): void {
     for (const range of ran) this.ran.add(...range);

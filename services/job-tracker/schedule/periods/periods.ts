@@ -201,6 +201,7 @@ export class Periods {
     const job = nominal === scheduledAt ? run.job : jobFor(run.job ?? facts.job, nominal);
     const fields = decodeJob(job ?? facts.job);
     const own = runPeriodOf(fields, scheduledAt);
+    if (own.isSample) return { job };
     const from = this.#pending.get(row.sched) ?? row.periods;
     const entered = (to: string): Entered => {
       this.#pending.set(row.sched, to);
@@ -212,7 +213,7 @@ export class Periods {
     };
     if (times.rule && own.period && isForPastPeriod(fields, own)) {
       const followed = unitOfPeriod(times.rule, own.period);
-      if (followed === undefined || own.isSample) return { job };
+      if (followed === undefined) return { job };
       const text = followedText(from, kindOf(times.rule), facts.earlier, now);
       const hasRun = new SlotSet(parseLedger(text)?.ran).has(followed);
       return hasRun ? again(text, followed) : entered(withRun(text, [followed, id]));
@@ -221,7 +222,6 @@ export class Periods {
     const time = slot === undefined ? undefined : times.firstFrom(slot);
     if (time === undefined || time.slot !== slot) return { job };
     const ledger = ledgerOf({ ...row, periods: from }, facts, now) as Ledger;
-    if (own.isSample) return time.at > now || ledger.hasRun(time) ? { job } : entered(ledger.withSample(time.at));
     if (ledger.hasRun(time)) return again(ledger.text(), time.slot);
     if (time.at > now && !run.mayBeEarly && !ledger.isReopened(time.slot))
       return haveSameData(job ?? facts.job, facts.job) ? entered(ledger.text({ extra: [time.slot, id] })) : { job };

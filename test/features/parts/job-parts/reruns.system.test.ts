@@ -157,7 +157,7 @@ it('a part in another group that has done no work can be retried by the id that 
   const first = await ended(lts);
   broken.clear();
   const listed = await failedJob(lts, first.instance_id, 'office');
-  const { jobs } = await lts.client.retry({ node_group: 'office', instance_id: listed.instance_id });
+  const { jobs } = await lts.client.retry({ node_group: 'office', instance_id: listed.instance_id, from_start: true });
   expect((await ended(lts, { instance_id: jobs[0]?.new_instance_id })).message).toBe('3');
   expect((await repaired(lts, first)).message).toBe('6');
   expect(effects.toSorted()).toEqual(allEffects);

@@ -63,8 +63,25 @@ public final class ScheduleClient {
 
   /** Starts one more run now, with another payload. A text goes as it is, and any other value as JSON. */
   public Run trigger(String taskId, Object payload) {
+    return trigger(withPayload(taskId, payload));
+  }
+
+  /** What a payload means for a schedule that runs each data period once. */
+  public enum Coverage {
+    /** It selects only some data, so the run does not change the state of its period. */
+    SAMPLE,
+    /** The run counts as the run of its period. */
+    WHOLE_PERIOD
+  }
+
+  /** Like {@link #trigger(String, Object)}, for a schedule that runs each data period once. */
+  public Run trigger(String taskId, Object payload, Coverage coverage) {
+    return trigger(withPayload(taskId, payload).setSample(coverage == Coverage.SAMPLE).setWholePeriod(coverage == Coverage.WHOLE_PERIOD));
+  }
+
+  private TriggerScheduleRequest.Builder withPayload(String taskId, Object payload) {
     var text = ValidText.mended(new Json(client.codec, true).textOf(payload, "payload"));
-    return trigger(TriggerScheduleRequest.newBuilder().setTaskId(taskId).setPayload(ByteString.copyFromUtf8(text)));
+    return TriggerScheduleRequest.newBuilder().setTaskId(taskId).setPayload(ByteString.copyFromUtf8(text));
   }
 
   /** Ends a schedule. Waiting runs are cancelled, and running ones go on. Returns false if there was none. */

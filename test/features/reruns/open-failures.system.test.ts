@@ -1,0 +1,73 @@
+// System parts: none.
+import { expect, it } from 'vitest';
+import { Payouts, task } from '../../harness/played/payouts.js';
+import { minuteMs } from '../../harness/played/stage.js';
+
+/** Submits one task for each name, one after the other, and lets all fail. */
+async function failed(...names: string[]): Promise<{ bank: Payouts; ids: string[] }> {
+  const bank = await Payouts.start();
+  await bank.startWorker();
+  const ids: string[] = [];
+  for (const name of names) {
+    bank.broken.add(name);
+    ids.push(await bank.run({ type: 'pay', payload: name }));
+  }
+  bank.repair();
+  return { bank, ids };
+}
+
+async function retryAll({ stage }: Payouts): Promise<string[]> {
+  const { jobs } = await stage.during(stage.client.retry(task));
+  await stage.advance(minuteMs);
+  return jobs.map(({ new_instance_id: id }) => id);
+}
+
+async function pause({ stage }: Payouts, paused: boolean): Promise<void> {
+  await stage.during(stage.client.limits.setGroup({ node_group: 'a', paused }));
+}
+
+it.each(['id', 'filter'])('a failure runs again by %s after its retry was cancelled, and only once', async (by) => {
+  const { bank, ids } = await failed('ada');
+  const retry = async (): Promise<string> =>
+    (by === 'id' ? (await bank.retry(ids[0] ?? '')).id : (await retryAll(bank))[0]) ?? '';
+  await pause(bank, true);
+  await bank.stage.during(bank.stage.client.cancel({ node_group: 'a', instance_id: await retry() }));
+  await pause(bank, false);
+  await retry();
+  await retry();
+  expect(bank.paid).toEqual(['ada']);
+});
+
+it('all failures of one task id run again, oldest first, also while the group is paused', async () => {
+  const { bank } = await failed('ada', 'bob', 'eve');
+  await pause(bank, true);
+  expect(await retryAll(bank)).toHaveLength(3);
+  await pause(bank, false);
+  await retryAll(bank);
+  expect(bank.paid).toEqual(['ada', 'bob', 'eve']);
+});
+
+it('a filter leaves out a failure whose task has run again with the same payload', async () => {
+  const { bank } = await failed('ada', 'bob');
+  await bank.run({ type: 'pay', payload: 'ada' });
+  await retryAll(bank);
+  expect(bank.paid).toEqual(['ada', 'bob']);
+});
+
+it('a retry is ignored while the same work waits', async () => {
+  const { bank, ids } = await failed('ada');
+  await bank.run({ type: 'pay', payload: 'ada', delay: '10m' });
+  await bank.retry(ids[0] ?? '');
+  await bank.stage.advance(20 * minuteMs);
+  expect(bank.paid).toEqual(['ada']);
+});
+
+it('a second correction of the same run is refused, and names the run to correct', async () => {
+  const { bank, ids } = await failed('ada');
+  const [id = ''] = ids;
+  bank.broken.add('ad');
+  const first = await bank.retry(id, { payload: 'ad' });
+  await expect(bank.retry(id, { payload: 'adam' })).rejects.toThrow(`has already been retried as ${first.id}`);
+  expect((await bank.retry(id, { payload: 'ad' })).id).toBe(first.id);
+  expect((await bank.retry(first.id, { payload: 'adam' })).paid).toEqual(['adam']);
+});
