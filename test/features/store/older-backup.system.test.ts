@@ -112,8 +112,8 @@ describe.each(['sqlite', 'postgres'] as const)('an older backup is restored on %
     const scene = await RewindScene.start({ store: kind });
     const tracker = scene.cluster.tracker('a');
     const queue = (line: string) => lts(['queue', ...line.split(' '), '--target', tracker.address]);
-    for (const line of ['pause before', 'limit after --max-running 3', 'limit timed --max-running 3'])
-      await queue(line);
+    await queue('pause before');
+    for (const group of ['after', 'timed', 'work']) await queue(`limit ${group} --max-running 3`);
     await tracker.kill();
     await store(scene.cluster, 'adopt', '--paused');
     await tracker.start();
