@@ -6,7 +6,7 @@ import type { CancelJobResponse } from '../../../shared/grpc/generated/lts/v1/Ca
 import { isId } from '../../../shared/ids.js';
 import { groupForm } from '../../../shared/job/job-names.js';
 import { isTaskId } from '../../../shared/job/names/name-rule.js';
-import { scheduleCancelRefusal } from '../../../shared/schedule/cancel-refusal.js';
+import { scheduleCancelRefusal } from '../../../shared/job/new-input/schedule-cancel.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import type { RunParts } from '../complete/run-parts.js';
 import type { FollowCommits } from '../queue/follow-commits.js';

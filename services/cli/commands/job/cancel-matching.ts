@@ -3,7 +3,7 @@ import { cancelRunsOfTask } from './cancel-runs.js';
 import type { CancelJobsRequest } from '../../../../shared/grpc/generated/lts/v1/CancelJobsRequest.js';
 import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
 import type { InstanceState } from '../../../../shared/grpc/generated/lts/v1/InstanceState.js';
-import { scheduleCancelRefusal } from '../../../../shared/schedule/cancel-refusal.js';
+import { scheduleCancelRefusal } from '../../../../shared/job/new-input/schedule-cancel.js';
 import { liveSchedule } from '../schedule/schedule-changes.js';
 import { systemClock } from '../../../../shared/time/clock.js';
 import type { Column } from '../../output/columns.js';
