@@ -29,5 +29,5 @@ export function readDecision(result: string): Decision | undefined {
 export function rejectionText(result: string): string | undefined {
   const { decision, by, at, comment } = readDecision(result) ?? {};
   if (decision !== 'rejected') return undefined;
-  return `rejected${by ? ` by ${by}` : ''} at ${at}${comment ? `: ${comment.slice(0, maxShownComment).toWellFormed()}` : ''}`;
+  return `rejected${by ? ` by ${by}` : ''} at ${at}${comment ? `: ${Array.from(comment).slice(0, maxShownComment).join('')}` : ''}`;
 }

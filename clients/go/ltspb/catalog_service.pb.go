@@ -36,7 +36,8 @@ type FailureHandler struct {
 	// Delays before its retries. Unset means 30 s before each.
 	RetryPolicy *RetryPolicy `protobuf:"bytes,5,opt,name=retry_policy,json=retryPolicy,proto3" json:"retry_policy,omitempty"`
 	// Whether that job takes back work of the failed run, as a refund does. A retry that keeps work then needs `force`.
-	Undoes        bool `protobuf:"varint,6,opt,name=undoes,proto3" json:"undoes,omitempty"`
+	// If this is unset, it needs `nothing_undone`, except for the type *, whose handler never undoes.
+	Undoes        *bool `protobuf:"varint,6,opt,name=undoes,proto3,oneof" json:"undoes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -107,8 +108,8 @@ func (x *FailureHandler) GetRetryPolicy() *RetryPolicy {
 }
 
 func (x *FailureHandler) GetUndoes() bool {
-	if x != nil {
-		return x.Undoes
+	if x != nil && x.Undoes != nil {
+		return *x.Undoes
 	}
 	return false
 }
@@ -117,15 +118,16 @@ var File_ltspb_catalog_service_proto protoreflect.FileDescriptor
 
 const file_ltspb_catalog_service_proto_rawDesc = "" +
 	"\n" +
-	"\x1bltspb/catalog_service.proto\x12\x05ltspb\x1a\x0fltspb/job.proto\"\xdd\x01\n" +
+	"\x1bltspb/catalog_service.proto\x12\x05ltspb\x1a\x0fltspb/job.proto\"\xed\x01\n" +
 	"\x0eFailureHandler\x12\x1d\n" +
 	"\n" +
 	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12!\n" +
 	"\fhandler_type\x18\x03 \x01(\tR\vhandlerType\x12&\n" +
 	"\x0fmax_retry_times\x18\x04 \x01(\x05R\rmaxRetryTimes\x125\n" +
-	"\fretry_policy\x18\x05 \x01(\v2\x12.ltspb.RetryPolicyR\vretryPolicy\x12\x16\n" +
-	"\x06undoes\x18\x06 \x01(\bR\x06undoesB Z\x1elight-task-scheduler/lts/ltspbb\x06proto3"
+	"\fretry_policy\x18\x05 \x01(\v2\x12.ltspb.RetryPolicyR\vretryPolicy\x12\x1b\n" +
+	"\x06undoes\x18\x06 \x01(\bH\x00R\x06undoes\x88\x01\x01B\t\n" +
+	"\a_undoesB Z\x1elight-task-scheduler/lts/ltspbb\x06proto3"
 
 var (
 	file_ltspb_catalog_service_proto_rawDescOnce sync.Once
@@ -159,6 +161,7 @@ func file_ltspb_catalog_service_proto_init() {
 		return
 	}
 	file_ltspb_job_proto_init()
+	file_ltspb_catalog_service_proto_msgTypes[0].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -287,6 +287,8 @@ const (
 	EndCause_END_CAUSE_UNREADABLE_PAYLOAD EndCause = 15
 	// With the outcome SLEEPS: a durable step has failed, and the run sleeps until the next try of that step.
 	EndCause_END_CAUSE_STEP_BACKOFF EndCause = 16
+	// A step of the workflow has undone work, so no failure handler is started.
+	EndCause_END_CAUSE_UNDONE EndCause = 17
 )
 
 // Enum value maps for EndCause.
@@ -309,6 +311,7 @@ var (
 		14: "END_CAUSE_WORKER_AWAY",
 		15: "END_CAUSE_UNREADABLE_PAYLOAD",
 		16: "END_CAUSE_STEP_BACKOFF",
+		17: "END_CAUSE_UNDONE",
 	}
 	EndCause_value = map[string]int32{
 		"END_CAUSE_UNSPECIFIED":                     0,
@@ -328,6 +331,7 @@ var (
 		"END_CAUSE_WORKER_AWAY":                     14,
 		"END_CAUSE_UNREADABLE_PAYLOAD":              15,
 		"END_CAUSE_STEP_BACKOFF":                    16,
+		"END_CAUSE_UNDONE":                          17,
 	}
 )
 
@@ -1187,7 +1191,7 @@ const file_ltspb_instance_proto_rawDesc = "" +
 	"\x19ATTEMPT_OUTCOME_CANCELLED\x10\x05\x12\x18\n" +
 	"\x14ATTEMPT_OUTCOME_LOST\x10\x06\x12\x1f\n" +
 	"\x1bATTEMPT_OUTCOME_INTERRUPTED\x10\a\x12\x1a\n" +
-	"\x16ATTEMPT_OUTCOME_SLEEPS\x10\b*\xb2\x04\n" +
+	"\x16ATTEMPT_OUTCOME_SLEEPS\x10\b*\xc8\x04\n" +
 	"\bEndCause\x12\x19\n" +
 	"\x15END_CAUSE_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12END_CAUSE_ORDINARY\x10\x01\x12\x17\n" +
@@ -1206,7 +1210,8 @@ const file_ltspb_instance_proto_rawDesc = "" +
 	"\x19END_CAUSE_WAIT_NOT_NEEDED\x10\r\x12\x19\n" +
 	"\x15END_CAUSE_WORKER_AWAY\x10\x0e\x12 \n" +
 	"\x1cEND_CAUSE_UNREADABLE_PAYLOAD\x10\x0f\x12\x1a\n" +
-	"\x16END_CAUSE_STEP_BACKOFF\x10\x10*w\n" +
+	"\x16END_CAUSE_STEP_BACKOFF\x10\x10\x12\x14\n" +
+	"\x10END_CAUSE_UNDONE\x10\x11*w\n" +
 	"\bLogLevel\x12\x19\n" +
 	"\x15LOG_LEVEL_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fLOG_LEVEL_DEBUG\x10\x01\x12\x12\n" +

@@ -1050,8 +1050,7 @@ type Job struct {
 	NominalTime int64 `protobuf:"varint,1005,opt,name=nominal_time,json=nominalTime,proto3" json:"nominal_time,omitempty"`
 	// Output only. The worker for which a run of a schedule was made, by a trigger or by @reboot.
 	Pin *WorkerPin `protobuf:"bytes,1006,opt,name=pin,proto3" json:"pin,omitempty"`
-	// Output only. Set for a run that does not count for its data period, because its trigger had a payload or parameters
-	// but no scheduled time.
+	// Output only. Set for a sample: a run for only some data of its period, which does not count for that period.
 	Sample bool `protobuf:"varint,1012,opt,name=sample,proto3" json:"sample,omitempty"`
 	// Internal. The text of which a typed job's task_id is a hash. The console shows it, and the text search finds it.
 	// No comparison of jobs or schedules includes it. Up to 4,000 characters.
@@ -1983,9 +1982,9 @@ type Step struct {
 	// inputs. It does not handle the failure. It does not run after a cancel or the execution_timeout of the run. Leave `after` unset,
 	// and name it in no other step.
 	OnAnyFailure bool `protobuf:"varint,9,opt,name=on_any_failure,json=onAnyFailure,proto3" json:"on_any_failure,omitempty"`
-	// Whether the step takes back earlier work, as a refund does. Once it has begun, a retry, skip or succeed that goes on
-	// from the failure needs `force`. Unset means true after a FAILURE edge, and false otherwise. With this field, only
-	// workers with the tag lts.can:undoes run the workflow.
+	// Whether the step takes back earlier work, as a refund does. If such a step runs after a failure or by a condition, the
+	// workflow fails, and a retry that keeps work needs `force`. After a handler that leaves this unset, such a retry needs
+	// `nothing_undone`. Only workers with the tag lts.can:undoes run the workflow.
 	Undoes *bool `protobuf:"varint,10,opt,name=undoes,proto3,oneof" json:"undoes,omitempty"`
 	// Names of the steps of this workflow that the step takes back. It implies `undoes`. Once the step has begun, a retry
 	// that goes on from the failure needs `force` unless all of them run again. Files and libraries can give the names as
@@ -2333,7 +2332,9 @@ type Rerun struct {
 	// Steps that do not run. Steps that wait for their success do not run either.
 	SkippedSteps []string `protobuf:"bytes,3,rep,name=skipped_steps,json=skippedSteps,proto3" json:"skipped_steps,omitempty"`
 	// Failed optional steps that go on with their saved work, although later steps have run. Those run again.
-	ResumedSteps  []string `protobuf:"bytes,1000,rep,name=resumed_steps,json=resumedSteps,proto3" json:"resumed_steps,omitempty"`
+	ResumedSteps []string `protobuf:"bytes,1000,rep,name=resumed_steps,json=resumedSteps,proto3" json:"resumed_steps,omitempty"`
+	// The rejection of each step that was marked as succeeded or skipped by force, by the name of the step.
+	Overruled     map[string]string `protobuf:"bytes,1001,rep,name=overruled,proto3" json:"overruled,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2392,6 +2393,13 @@ func (x *Rerun) GetSkippedSteps() []string {
 func (x *Rerun) GetResumedSteps() []string {
 	if x != nil {
 		return x.ResumedSteps
+	}
+	return nil
+}
+
+func (x *Rerun) GetOverruled() map[string]string {
+	if x != nil {
+		return x.Overruled
 	}
 	return nil
 }
@@ -3411,10 +3419,12 @@ func (x *MisfirePolicy) GetWindow() int64 {
 // state DISCARDED.
 type BlockingPolicy struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Strategy for the fire. Unspecified means DISCARD_LATER, or CONCURRENT if rely_on_prev_cycle is false.
+	// Strategy for the fire. Unspecified means DISCARD_LATER, or CONCURRENT if rely_on_prev_cycle is false. In a schedule that
+	// runs each data period once, it means SERIAL.
 	Strategy BlockingStrategy `protobuf:"varint,1,opt,name=strategy,proto3,enum=ltspb.BlockingStrategy" json:"strategy,omitempty"`
 	// SERIAL: maximum number of runs that wait in the queue; default 1, maximum 1,000. CONCURRENT: maximum number of
-	// runs at the same time; 0 means no limit. Further fires are discarded.
+	// runs at the same time; 0 means no limit. Further fires are discarded. In a schedule that runs each data period once, the
+	// queue has no limit by default, a fire beyond a given limit is MISSED, and CONCURRENT runs wait for a place.
 	Limit         int32 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3782,13 +3792,17 @@ const file_ltspb_job_proto_rawDesc = "" +
 	"\x05below\x18\x04 \x01(\x01H\x02R\x05below\x88\x01\x01B\t\n" +
 	"\a_equalsB\b\n" +
 	"\x06_aboveB\b\n" +
-	"\x06_below\"\x9a\x01\n" +
+	"\x06_below\"\x94\x02\n" +
 	"\x05Rerun\x12\x1d\n" +
 	"\n" +
 	"from_steps\x18\x01 \x03(\tR\tfromSteps\x12'\n" +
 	"\x0fsucceeded_steps\x18\x02 \x03(\tR\x0esucceededSteps\x12#\n" +
 	"\rskipped_steps\x18\x03 \x03(\tR\fskippedSteps\x12$\n" +
-	"\rresumed_steps\x18\xe8\a \x03(\tR\fresumedSteps\"\x9e\x04\n" +
+	"\rresumed_steps\x18\xe8\a \x03(\tR\fresumedSteps\x12:\n" +
+	"\toverruled\x18\xe9\a \x03(\v2\x1b.ltspb.Rerun.OverruledEntryR\toverruled\x1a<\n" +
+	"\x0eOverruledEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9e\x04\n" +
 	"\x06Script\x12\x18\n" +
 	"\aprogram\x18\x01 \x01(\tR\aprogram\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x1c\n" +
@@ -4007,7 +4021,7 @@ func file_ltspb_job_proto_rawDescGZIP() []byte {
 }
 
 var file_ltspb_job_proto_enumTypes = make([]protoimpl.EnumInfo, 14)
-var file_ltspb_job_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
+var file_ltspb_job_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
 var file_ltspb_job_proto_goTypes = []any{
 	(FailureAction)(0),     // 0: ltspb.FailureAction
 	(EdgeWhen)(0),          // 1: ltspb.EdgeWhen
@@ -4049,11 +4063,12 @@ var file_ltspb_job_proto_goTypes = []any{
 	(*RetryPolicy)(nil),    // 37: ltspb.RetryPolicy
 	nil,                    // 38: ltspb.Job.ExtParamsEntry
 	nil,                    // 39: ltspb.Job.InputsEntry
-	nil,                    // 40: ltspb.Script.EnvironmentEntry
-	nil,                    // 41: ltspb.Script.ArchiveHeadersEntry
-	nil,                    // 42: ltspb.WebCall.HeadersEntry
-	nil,                    // 43: ltspb.GrpcCall.MetadataEntry
-	nil,                    // 44: ltspb.Placement.ResourcesEntry
+	nil,                    // 40: ltspb.Rerun.OverruledEntry
+	nil,                    // 41: ltspb.Script.EnvironmentEntry
+	nil,                    // 42: ltspb.Script.ArchiveHeadersEntry
+	nil,                    // 43: ltspb.WebCall.HeadersEntry
+	nil,                    // 44: ltspb.GrpcCall.MetadataEntry
+	nil,                    // 45: ltspb.Placement.ResourcesEntry
 }
 var file_ltspb_job_proto_depIdxs = []int32{
 	38, // 0: ltspb.Job.ext_params:type_name -> ltspb.Job.ExtParamsEntry
@@ -4089,23 +4104,24 @@ var file_ltspb_job_proto_depIdxs = []int32{
 	21, // 30: ltspb.Step.for_each:type_name -> ltspb.ForEach
 	1,  // 31: ltspb.Edge.when:type_name -> ltspb.EdgeWhen
 	23, // 32: ltspb.Edge.conditions:type_name -> ltspb.Condition
-	40, // 33: ltspb.Script.environment:type_name -> ltspb.Script.EnvironmentEntry
-	41, // 34: ltspb.Script.archive_headers:type_name -> ltspb.Script.ArchiveHeadersEntry
-	42, // 35: ltspb.WebCall.headers:type_name -> ltspb.WebCall.HeadersEntry
-	43, // 36: ltspb.GrpcCall.metadata:type_name -> ltspb.GrpcCall.MetadataEntry
-	2,  // 37: ltspb.Sharding.allocation:type_name -> ltspb.ShardAllocation
-	3,  // 38: ltspb.Placement.order:type_name -> ltspb.NodeOrder
-	44, // 39: ltspb.Placement.resources:type_name -> ltspb.Placement.ResourcesEntry
-	4,  // 40: ltspb.DataPeriod.unit:type_name -> ltspb.PeriodUnit
-	5,  // 41: ltspb.CalendarUse.shift:type_name -> ltspb.CalendarShift
-	10, // 42: ltspb.MisfirePolicy.action:type_name -> ltspb.MisfireAction
-	11, // 43: ltspb.BlockingPolicy.strategy:type_name -> ltspb.BlockingStrategy
-	12, // 44: ltspb.RetryPolicy.law:type_name -> ltspb.RetryLaw
-	45, // [45:45] is the sub-list for method output_type
-	45, // [45:45] is the sub-list for method input_type
-	45, // [45:45] is the sub-list for extension type_name
-	45, // [45:45] is the sub-list for extension extendee
-	0,  // [0:45] is the sub-list for field type_name
+	40, // 33: ltspb.Rerun.overruled:type_name -> ltspb.Rerun.OverruledEntry
+	41, // 34: ltspb.Script.environment:type_name -> ltspb.Script.EnvironmentEntry
+	42, // 35: ltspb.Script.archive_headers:type_name -> ltspb.Script.ArchiveHeadersEntry
+	43, // 36: ltspb.WebCall.headers:type_name -> ltspb.WebCall.HeadersEntry
+	44, // 37: ltspb.GrpcCall.metadata:type_name -> ltspb.GrpcCall.MetadataEntry
+	2,  // 38: ltspb.Sharding.allocation:type_name -> ltspb.ShardAllocation
+	3,  // 39: ltspb.Placement.order:type_name -> ltspb.NodeOrder
+	45, // 40: ltspb.Placement.resources:type_name -> ltspb.Placement.ResourcesEntry
+	4,  // 41: ltspb.DataPeriod.unit:type_name -> ltspb.PeriodUnit
+	5,  // 42: ltspb.CalendarUse.shift:type_name -> ltspb.CalendarShift
+	10, // 43: ltspb.MisfirePolicy.action:type_name -> ltspb.MisfireAction
+	11, // 44: ltspb.BlockingPolicy.strategy:type_name -> ltspb.BlockingStrategy
+	12, // 45: ltspb.RetryPolicy.law:type_name -> ltspb.RetryLaw
+	46, // [46:46] is the sub-list for method output_type
+	46, // [46:46] is the sub-list for method input_type
+	46, // [46:46] is the sub-list for extension type_name
+	46, // [46:46] is the sub-list for extension extendee
+	0,  // [0:46] is the sub-list for field type_name
 }
 
 func init() { file_ltspb_job_proto_init() }
@@ -4128,7 +4144,7 @@ func file_ltspb_job_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ltspb_job_proto_rawDesc), len(file_ltspb_job_proto_rawDesc)),
 			NumEnums:      14,
-			NumMessages:   31,
+			NumMessages:   32,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -99,7 +99,8 @@ type PlanRow struct {
 	Names []string `protobuf:"bytes,5,rep,name=names,proto3" json:"names,omitempty"`
 	// The steps and the batch around the work, outermost first and joined by "/". Empty for work of the run itself.
 	Within string `protobuf:"bytes,6,opt,name=within,proto3" json:"within,omitempty"`
-	// "REPEATS", "UNKNOWN" or "CHANGED" if the repair needs `force` for this row. Otherwise empty.
+	// "REPEATS", "UNKNOWN", "CHANGED" or "REJECTED" if the repair needs `force` for this row, and "UNDECLARED" if
+	// `nothing_undone` is enough. Otherwise empty.
 	ForceReason string `protobuf:"bytes,7,opt,name=force_reason,json=forceReason,proto3" json:"force_reason,omitempty"`
 	// Explanation for people. Empty if the row only lists work.
 	Text string `protobuf:"bytes,8,opt,name=text,proto3" json:"text,omitempty"`

@@ -611,7 +611,7 @@ type TriggerScheduleRequest struct {
 	// UUIDv7 of the new run. Generate it to be able to repeat the call safely. If it is empty, the scheduler generates
 	// it.
 	InstanceId string `protobuf:"bytes,3,opt,name=instance_id,json=instanceId,proto3" json:"instance_id,omitempty"`
-	// Parameters for this run, in place of all parameters of the job. Empty means those of the job.
+	// Parameters for this run. It also gets the other parameters of the job.
 	ExtParams map[string]string `protobuf:"bytes,4,rep,name=ext_params,json=extParams,proto3" json:"ext_params,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Payload for this run. Unset means that of the job.
 	Payload []byte `protobuf:"bytes,5,opt,name=payload,proto3,oneof" json:"payload,omitempty"`
@@ -621,8 +621,11 @@ type TriggerScheduleRequest struct {
 	// If set, the call fails with VERSION_CONFLICT when the schedule has a run with a later `created_at`. Pass that of
 	// the newest run that you have seen, or 1, so that two callers start one run.
 	UnlessRunAfter int64 `protobuf:"varint,7,opt,name=unless_run_after,json=unlessRunAfter,proto3" json:"unless_run_after,omitempty"`
-	// Makes the run a sample, which closes no period although it has a scheduled_time. It needs a payload or parameters.
-	Sample        bool `protobuf:"varint,9,opt,name=sample,proto3" json:"sample,omitempty"`
+	// The payload or parameters select only some data of the period, so the run does not change the period's state. Needs a
+	// schedule that runs each data period once.
+	Sample bool `protobuf:"varint,9,opt,name=sample,proto3" json:"sample,omitempty"`
+	// The payload or parameters are for the whole period. With such a schedule, they need this or `sample`.
+	WholePeriod   bool `protobuf:"varint,10,opt,name=whole_period,json=wholePeriod,proto3" json:"whole_period,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -709,6 +712,13 @@ func (x *TriggerScheduleRequest) GetUnlessRunAfter() int64 {
 func (x *TriggerScheduleRequest) GetSample() bool {
 	if x != nil {
 		return x.Sample
+	}
+	return false
+}
+
+func (x *TriggerScheduleRequest) GetWholePeriod() bool {
+	if x != nil {
+		return x.WholePeriod
 	}
 	return false
 }
@@ -1409,7 +1419,7 @@ const file_ltspb_schedule_service_proto_rawDesc = "" +
 	"\x16cancelled_instance_ids\x18\x02 \x03(\tR\x14cancelledInstanceIds\x12#\n" +
 	"\rrunning_count\x18\x03 \x01(\x03R\frunningCount\x12'\n" +
 	"\x0fcancelled_count\x18\x04 \x01(\x03R\x0ecancelledCount\x12\x12\n" +
-	"\x04more\x18\x05 \x01(\bR\x04more\"\x90\x03\n" +
+	"\x04more\x18\x05 \x01(\bR\x04more\"\xb3\x03\n" +
 	"\x16TriggerScheduleRequest\x12\x1d\n" +
 	"\n" +
 	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12\x17\n" +
@@ -1421,7 +1431,9 @@ const file_ltspb_schedule_service_proto_rawDesc = "" +
 	"\apayload\x18\x05 \x01(\fH\x00R\apayload\x88\x01\x01\x12%\n" +
 	"\x0escheduled_time\x18\x06 \x01(\x03R\rscheduledTime\x12(\n" +
 	"\x10unless_run_after\x18\a \x01(\x03R\x0eunlessRunAfter\x12\x16\n" +
-	"\x06sample\x18\t \x01(\bR\x06sample\x1a<\n" +
+	"\x06sample\x18\t \x01(\bR\x06sample\x12!\n" +
+	"\fwhole_period\x18\n" +
+	" \x01(\bR\vwholePeriod\x1a<\n" +
 	"\x0eExtParamsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\n" +

@@ -40,7 +40,7 @@ export interface KnownSteps {
 }
 
 /** Derives step states from the parts of a run. `before` holds the decisions made at its start. */
-export function knownSteps(parts: readonly Run[], before: Rerun | undefined): KnownSteps {
+export function knownSteps(parts: readonly Run[], before: NonNullable<Run['job']>['rerun']): KnownSteps {
   const stored = readSteps(
     parts.map((run) => ({
       run,
@@ -50,7 +50,7 @@ export function knownSteps(parts: readonly Run[], before: Rerun | undefined): Kn
       ended_at: num(run.ended_at),
       job: { task_id: run.job?.task_id ?? '' },
     })),
-    before,
+    before as Rerun | undefined,
   );
   const { begun, isHeld, overruled } = stored;
   const rerun = { ...stored.rerun, overruled };
