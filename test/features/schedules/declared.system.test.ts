@@ -10,7 +10,7 @@ import {
 } from '../../../services/job-client/index.js';
 import { eventually } from '../../kit/eventually.js';
 import { storesFor } from '../../kit/sized.js';
-import { group, otherGroup, Suite } from '../../harness/one-process/suite.js';
+import { group, otherGroup, Suite, type Work } from '../../harness/one-process/suite.js';
 
 const never = { cron_expression: '0 3 29 2 *' };
 
@@ -26,10 +26,8 @@ describe.each(storesFor('postgres'))('declared definitions on %s', (store) => {
   beforeAll(() => suite.start(store));
   afterAll(() => suite.stop());
 
-  const job = (task: string, work: Partial<JobInput> = {}): JobInput => ({
-    ...suite.jobOf(task, { type: 'work', ...never }),
-    ...work,
-  });
+  const job = (task: string, work: Partial<JobInput> = {}): JobInput =>
+    suite.jobOf(task, { type: 'work', ...never, ...work } as Work);
   const apply = async (
     owner: string,
     revision: number,

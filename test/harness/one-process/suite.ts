@@ -95,7 +95,9 @@ export class Suite {
   }
 
   jobOf(task: string, work: Work): NewJob {
-    return { task_id: task, node_group: group, ext_params: { witness: this.witness.url }, ...work };
+    const takesParams = !work.web_call && !work.grpc_call && !work.wait;
+    const params = takesParams && { ext_params: { witness: this.witness.url } };
+    return { task_id: task, node_group: group, ...params, ...work };
   }
 
   /** Returns the id of the run or schedule. */
