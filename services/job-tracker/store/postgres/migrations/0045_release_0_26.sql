@@ -23,28 +23,26 @@ DROP TYPE lts.outcome, lts.enrolling;
 
 -- Gives the runs and attempts of releases before 0.24.0 the cause of their end, which they have only in their message.
 -- State 5 is SUCCEEDED, and outcome 1 SUCCESS. Ordinary ends keep NULL, so that few rows are written.
-CREATE FUNCTION lts.cause_of_message(message text) RETURNS smallint LANGUAGE sql IMMUTABLE AS $$
-  SELECT (CASE
-    WHEN message ~ '^timed out after [0-9]+ ms(;|$)' THEN 2 -- TIMED_OUT
-    WHEN message LIKE 'the worker stopped during the wait for the parts; the runner had returned %' THEN 4 -- OUTCOME_KEPT
-    WHEN message LIKE 'a lost or interrupted attempt may have called the hook %' THEN 5 -- HOOK_CUT_OFF
-    WHEN message LIKE 'the runner has completed, but the retention has deleted the run whose succeeded work it should keep; finish that work by hand, or run all of it again%' THEN 10 -- COMPLETED_WITHOUT_DELETED_PARTS
-    WHEN message LIKE 'the runner has completed, but %' THEN 9 -- COMPLETED_WITHOUT_PARTS
-    WHEN message LIKE 'its end is unknown: the retention has deleted the run whose succeeded work it should keep; finish that work by hand, or run all of it again%' THEN 8 -- EARLIER_STEP_DELETED
-    WHEN message LIKE 'its end is unknown: %' THEN 11 -- STEP_JOB_DELETED
-    WHEN message LIKE 'skipped, because no step depends on this wait any more' THEN 13 -- WAIT_NOT_NEEDED
-    WHEN message LIKE 'not run, because the worker is away or may not run the job' THEN 14 -- WORKER_AWAY
-    WHEN message LIKE '%the runner has completed without seeing the cancel%' THEN 3 -- COMPLETED_DESPITE_CANCEL
-    WHEN message LIKE '%the retention has deleted the run whose succeeded work it should keep; finish that work by hand, or run all of it again; half-done parts: %' THEN 7 -- EARLIER_PARTS_DELETED
-    WHEN message LIKE '%the retention has deleted the run whose succeeded work it should keep; finish that work by hand, or run all of it again%' THEN 6 -- EARLIER_RUN_DELETED
-    WHEN message LIKE '%its work runs or has run by itself, as%' THEN 12 -- STEP_RETRIED_ALONE
-  END)::smallint
-$$;
-UPDATE lts.ended SET end_cause = lts.cause_of_message(message)
-  WHERE state <> 5 AND coalesce(end_cause, 0) = 0 AND lts.cause_of_message(message) IS NOT NULL;
-UPDATE lts.attempt SET end_cause = lts.cause_of_message(message)
-  WHERE outcome <> 1 AND coalesce(end_cause, 0) = 0 AND lts.cause_of_message(message) IS NOT NULL;
-DROP FUNCTION lts.cause_of_message;
+WITH rule (rank, pattern, cause) AS (VALUES
+  (1, '^timed out after [0-9]+ ms(;|$)', 2), -- TIMED_OUT
+  (2, '^the worker stopped during the wait for the parts; the runner had returned ', 4), -- OUTCOME_KEPT
+  (3, '^a lost or interrupted attempt may have called the hook ', 5), -- HOOK_CUT_OFF
+  (4, '^the runner has completed, but the retention has deleted the run whose succeeded work it should keep; finish that work by hand, or run all of it again', 10), -- COMPLETED_WITHOUT_DELETED_PARTS
+  (5, '^the runner has completed, but ', 9), -- COMPLETED_WITHOUT_PARTS
+  (6, '^its end is unknown: the retention has deleted the run whose succeeded work it should keep; finish that work by hand, or run all of it again', 8), -- EARLIER_STEP_DELETED
+  (7, '^its end is unknown: ', 11), -- STEP_JOB_DELETED
+  (8, '^skipped, because no step depends on this wait any more', 13), -- WAIT_NOT_NEEDED
+  (9, '^not run, because the worker is away or may not run the job', 14), -- WORKER_AWAY
+  (10, 'the runner has completed without seeing the cancel', 3), -- COMPLETED_DESPITE_CANCEL
+  (11, 'the retention has deleted the run whose succeeded work it should keep; finish that work by hand, or run all of it again; half-done parts: ', 7), -- EARLIER_PARTS_DELETED
+  (12, 'the retention has deleted the run whose succeeded work it should keep; finish that work by hand, or run all of it again', 6), -- EARLIER_RUN_DELETED
+  (13, 'its work runs or has run by itself, as', 12) -- STEP_RETRIED_ALONE
+), runs AS (
+  UPDATE lts.ended SET end_cause = (SELECT cause FROM rule WHERE message ~ pattern ORDER BY rank LIMIT 1)
+    WHERE state <> 5 AND coalesce(end_cause, 0) = 0 AND EXISTS (SELECT FROM rule WHERE message ~ pattern)
+)
+UPDATE lts.attempt SET end_cause = (SELECT cause FROM rule WHERE message ~ pattern ORDER BY rank LIMIT 1)
+  WHERE outcome <> 1 AND coalesce(end_cause, 0) = 0 AND EXISTS (SELECT FROM rule WHERE message ~ pattern);
 
 -- Several runs can be blocked behind the current one of a task.
 DROP INDEX lts.live_next;
