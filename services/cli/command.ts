@@ -2,6 +2,7 @@ import type { SettingFields, ValuesOf } from '../../shared/config/settings.js';
 import type { ExitMeanings, ExitName } from './exit-codes.js';
 import type { Output } from './output/output.js';
 import type { Target } from './target.js';
+import type { Headings } from './help/headings.js';
 
 /** A positional argument. */
 export interface ArgumentSpec {
@@ -38,8 +39,8 @@ export interface ClientCommand {
   /** One-letter flags, by the key of their option. */
   short?: Readonly<Record<string, string>>;
   examples: readonly string[];
-  /** Whether its options are the fields of a job, which the help groups. */
-  definesJob?: boolean;
+  /** The groups of its options in the help, if it has many. */
+  headings?: Headings;
   /** Default of --timeout, if it differs from the general one. */
   timeout?: string;
   /** Exit codes with their general meanings, besides ok, failed, usage and those of a failed call. */

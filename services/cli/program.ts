@@ -6,7 +6,7 @@ import { type AnySettings, defineSettings, type SettingFields, type Settings } f
 import { LtsError } from '../../shared/errors/lts-error.js';
 import { systemClock } from '../../shared/time/clock.js';
 import { clientExits, configExits, serviceExits, storeExits } from './help/command-exits.js';
-import { clientHeadings, commandHeadings, jobHeadings, serviceHeadings } from './help/headings.js';
+import { clientHeadings, commandHeadings, serviceHeadings } from './help/headings.js';
 import { optionTexts, setHelp } from './help/layout.js';
 import type { ClientCommand } from './command.js';
 import { clientSettings } from './options/client-settings.js';
@@ -103,7 +103,7 @@ function addClientCommand(
   addOptions(subcommand, { fields: row.options, checks: [] }, { short: row.short ?? {} });
   addOptions(subcommand, commonSettingsOf(row), { short: { output: '-o' } });
   const repeated = watchRepeats(subcommand);
-  const headings = row.definesJob ? jobHeadings : clientHeadings;
+  const headings = row.headings ?? clientHeadings;
   setHelp(subcommand, { examples: row.examples, headings, exits: clientExits(row) });
   subcommand.action(async () => end(exitCodes[await runClient(row, subcommand, otherKeys, repeated)].code));
 }

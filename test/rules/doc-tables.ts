@@ -2,7 +2,7 @@ import { status } from '@grpc/grpc-js';
 import { clientSettings } from '../../services/cli/options/client-settings.js';
 import { clientCommands } from '../../services/cli/commands/client-commands.js';
 import { exitCodes } from '../../services/cli/exit-codes.js';
-import { headingOf, jobHeadings } from '../../services/cli/help/headings.js';
+import { headingOf, type Headings } from '../../services/cli/help/headings.js';
 import { processSettings } from '../../services/cli/options/process-settings.js';
 import { serviceCommands } from '../../services/cli/commands/service/commands.js';
 import { storeCommands } from '../../services/cli/commands/store/commands.js';
@@ -73,21 +73,21 @@ function serviceTables(): [name: string, make: () => string][] {
 /** Makes a section for each command that is not a service, with its arguments and options. */
 function commandSections(): string {
   const made = new OptionTables();
-  const place = ({ key }: SettingDescription): number =>
-    Object.keys(jobHeadings).indexOf(headingOf(key, jobHeadings) ?? '');
-  const section = (name: string, args: string[][], fields: SettingFields, definesJob = false): string[] => {
+  const section = (name: string, args: string[][], fields: SettingFields, headings: Headings = {}): string[] => {
+    const place = ({ key }: SettingDescription): number =>
+      Object.keys(headings).indexOf(headingOf(key, headings) ?? '');
     const options = describeSettings({ fields, checks: [] });
-    const ordered = definesJob ? options.toSorted((a, b) => place(a) - place(b)) : options;
+    const ordered = options.toSorted((a, b) => place(a) - place(b));
     const text = made.of(`lts ${name}`, 'option', ordered, args);
     return text === '' ? [] : [`### lts ${name}\n\n${text}`];
   };
   return [
-    ...clientCommands.flatMap(({ path, arguments: args, options, definesJob }) =>
+    ...clientCommands.flatMap(({ path, arguments: args, options, headings }) =>
       section(
         path.join(' '),
         args.map((arg) => [`\`${arg.name}\``, arg.required ? 'required' : '', arg.description]),
         options,
-        definesJob,
+        headings,
       ),
     ),
     ...storeCommands.flatMap(({ name, options }) => section(`store ${name}`, [], options)),

@@ -25,6 +25,13 @@ const connection = { 'Connection and output': oneOf('target|access|namespace|tim
 
 export const clientHeadings: Headings = { Options: /./, ...connection };
 
+export const retryHeadings: Headings = {
+  Options: /./,
+  Filters: oneOf('taskId|group|type|state|cause|worker|ended.*|all|limit|skipRepaired'),
+  'Work to keep': oneOf('fromStart|onlyFailed|force|nothingUndone|.*Step'),
+  ...connection,
+};
+
 const everyday = oneOf('taskId|group|type|payload|json|delay|maxRetryTimes|cron|wait');
 
 /** Matches like `oneOf`, but leaves the everyday options to their own heading. */

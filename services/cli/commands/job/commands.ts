@@ -12,6 +12,7 @@ import {
   messageOptions,
   signalOptions,
 } from './options.js';
+import { jobHeadings, retryHeadings } from '../../help/headings.js';
 
 const instanceId: ArgumentSpec = {
   name: 'instance-id',
@@ -28,7 +29,7 @@ export const jobCommands: CommandSet = {
   commands: [
     command({
       path: ['job', 'submit'],
-      definesJob: true,
+      headings: jobHeadings,
       description: 'Submits a job or a schedule, or a batch from a file.',
       arguments: [],
       options: submitOptions,
@@ -84,6 +85,7 @@ export const jobCommands: CommandSet = {
         'Retries a run that has ended, or all failed runs of a group that match the filters, and keeps the work that is done. Repeating the command does not retry the same run twice.',
       arguments: [{ ...instanceId, description: 'Id of the ended run. Or give filters for several runs.' }],
       options: retryOptions,
+      headings: retryHeadings,
       examples: [
         'lts job retry 01a22c97-41e6-7000-9f81-ecd9429bf152',
         'lts job retry --group demo --type report --ended-from -12h --dry-run',
@@ -91,7 +93,7 @@ export const jobCommands: CommandSet = {
       exits: ['notFound'],
       exitMeanings: {
         ...waitMeanings,
-        refused: 'A job was not run again, or the given payload was not used. The output says why.',
+        refused: 'A job was not run again. The output says why.',
       },
       handler: async () => (await import('./retry-jobs.js')).retryJobs,
     }),

@@ -11,6 +11,7 @@ import {
   triggerOptions,
   updateOptions,
 } from './options.js';
+import { jobHeadings } from '../../help/headings.js';
 
 /** `lts schedule`: commands on schedules and their fire times. */
 export const scheduleCommands: CommandSet = {
@@ -39,7 +40,7 @@ export const scheduleCommands: CommandSet = {
     }),
     command({
       path: ['schedule', 'update'],
-      definesJob: true,
+      headings: jobHeadings,
       description:
         'Changes the given options of a schedule and keeps the others. A suspended schedule stays suspended.',
       arguments: [],
