@@ -38,6 +38,7 @@ const restock: Workflow = {
       name: 'remove-drafts',
       job: { type: 'cleanup' },
       after: [{ step: 'order', when: 'EDGE_WHEN_ALWAYS' }, { step: 'write-suppliers' }],
+      undoes: false,
     },
   ],
 };

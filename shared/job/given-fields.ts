@@ -9,6 +9,7 @@ export const mapFields: ReadonlySet<string> = new Set([
   'archive_headers',
   'metadata',
   'resources',
+  'overruled',
 ]);
 
 /** Fields that describe one submission of a job. They are no part of its definition. */

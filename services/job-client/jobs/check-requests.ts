@@ -209,7 +209,8 @@ export function checkJobRetry(retry: RunRetry): RetryJobsRequest {
   // On the wire, false is the same as unset, which means true for both.
   if (request.only_failed === false && !(request.from_steps ?? request.succeeded_steps ?? request.skipped_steps))
     request.from_start ??= true;
-  return { ...request, with_repaired: request.skip_repaired === false };
+  if (request.skip_repaired === false) request.with_repaired = true;
+  return request;
 }
 
 export function checkErasure(erasure: RunErasure): EraseJobsRequest {

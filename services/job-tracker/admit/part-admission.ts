@@ -12,6 +12,7 @@ import type { InstanceRow } from '../store/status-store.js';
 import type { Admit } from '../store/transitions.js';
 import type { AdmitWriter } from './admit-writer.js';
 import { refusal, type Reply, withWarnings } from './answers.js';
+import { batchIndexOf } from './batches/batch-index.js';
 import { answerByName, inheritOrigin } from './batches/batch-parts.js';
 import { earlySignal } from './early-signals.js';
 import { PaddedParts } from './padded-parts.js';
@@ -88,8 +89,12 @@ export class PartAdmission {
   }
 
   #chooseId({ job, bytes, partition, now }: CheckedSubmission, reply: Reply): void {
-    const { ownership, clock } = this.#deps;
-    const chosenId = this.#paddedParts.idOf(job);
+    const { ownership, groups, store, clock } = this.#deps;
+    const attempt = job.parent && batchOf(job.parent) ? groups.executions.get(job.parent.instance_id) : undefined;
+    // The index must be read before the attempt's first part is stored, so that it can tell new names from earlier ones.
+    const chosenId = attempt
+      ? batchIndexOf(store, attempt).then(() => this.#paddedParts.idOf(job))
+      : this.#paddedParts.idOf(job);
     if (chosenId === undefined) return this.#admitWithId({ job, bytes }, partition, now, reply);
     chosenId
       .then((id) => this.#admitWithId({ job, bytes, id }, ownership.require(job.node_group), clock.now(), reply))

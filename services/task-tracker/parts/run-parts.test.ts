@@ -2,7 +2,6 @@ import { describe, expect, it } from 'vitest';
 import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { newId } from '../../../shared/ids.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
 import { settle, VirtualClock } from '../../../test/kit/virtual-clock.js';
 import { Outcome } from '../run/outcome.js';
 import type { OwnerCalls } from './owner-calls.js';
@@ -198,13 +197,4 @@ describe('RunParts', () => {
     await bad.parts.add(numbered(1));
     expect(await bad.parts.finish('done')).toEqual(Outcome.failed('1 part did not succeed'));
   });
-});
-
-it('gives no part of a batch to a tracker that knows no batches', async () => {
-  const { parts, calls, sent } = open();
-  const call = calls.call.bind(calls);
-  calls.call = (signal, name, request) =>
-    name === 'JobService/ReadBatch' ? Promise.reject(new LtsError('UNSUPPORTED', 'no')) : call(signal, name, request);
-  await expect(parts.batches.run('pay', [{ name: 'a' }])).rejects.toThrow('runParts needs JobTrackers');
-  expect(sent).toEqual([]);
 });

@@ -8,6 +8,7 @@ import { Outcome } from '../run/outcome.js';
 import { formatDuration } from '../../../shared/time/duration.js';
 import { timeoutPart } from '../../../shared/workflow/changed-steps.js';
 import { undoingSteps } from '../../../shared/workflow/undoes.js';
+import { withFollowers } from '../../../shared/workflow/order-steps.js';
 
 /**
  * Returns the result of a workflow whose steps have ended: that of its last step, if there is only one. Otherwise the
@@ -55,10 +56,11 @@ export function resultOfItems(plan: StepPlan): Outcome {
   return Outcome.success(capText(list + mark, maxTextBytes, mark).text);
 }
 
-/** Whether steps have undone work of a workflow, and all of them have succeeded. */
+/** Whether steps have undone work of a workflow, and neither they nor the steps after them have failed. */
 export function isUndone({ ends }: StepPlan, { workflow }: Pick<Job__Output, 'workflow'>): boolean {
-  const names = [...undoingSteps(workflow?.steps ?? [], ends).keys()];
-  return names.length > 0 && names.every((name) => ends.get(name)?.end === 'SUCCEEDED');
+  const steps = workflow?.steps ?? [];
+  const names = [...withFollowers(steps, [...undoingSteps(steps, ends).keys()])];
+  return names.length > 0 && names.every((name) => ends.get(name)?.end !== 'FAILED');
 }
 
 function failureOf(plan: StepPlan, noun: 'steps' | 'items'): Outcome {

@@ -57,6 +57,54 @@ describe('a step that states undoes', () => {
     expect([await bank.stateOf(id), await bank.refusalOf(id)]).toEqual(['FAILED', expect.stringMatching(/^CHANGED/)]);
   });
 
+  it('must succeed before the work that it undoes runs again', async () => {
+    const bank = await open();
+    bank.broken.add('refund');
+    const id = await bank.run({
+      workflow: { steps: [...order, step('refund', { ...afterFailure, undoes: ['charge'] })] },
+    });
+    bank.repair();
+    const refund = await bank.part(id, 'refund');
+    for (const how of [{ from_steps: ['charge'] }, { from_start: true }])
+      expect(await bank.refusalOf(id, how)).toContain(`first finish it with "lts job retry ${refund}"`);
+    await bank.retry(refund);
+    await bank.retry(id, { from_steps: ['charge'] });
+    expect(bank.paid).toEqual(['charge', 'refund', 'charge', 'ship']);
+  });
+
+  it('does not hold up a retry that keeps none of the steps that it names', async () => {
+    const bank = await open();
+    bank.broken.add('charge');
+    const refund = step('refund', { on_any_failure: true, undoes: ['charge'] });
+    const id = await bank.run({
+      workflow: { steps: [step('reserve'), step('charge', { after: ['reserve'] }), refund] },
+    });
+    bank.repair();
+    expect((await bank.retry(id)).paid).toEqual(['charge']);
+  });
+
+  it('in a nested workflow is repaired by the advice, which repeats no other step', async () => {
+    const bank = await open();
+    const inner = { workflow: { steps: [...order, step('refund', { ...afterFailure, undoes: ['charge'] })] } };
+    const id = await bank.run({
+      workflow: { steps: [step('bob'), { name: 'ada', job: inner }, step('mail', { after: ['ada'] })] },
+    });
+    bank.repair();
+    const ada = await bank.part(id, 'ada');
+    expect(await bank.refusalOf(id)).toContain(`lts job retry ${ada} --from-step charge`);
+    expect((await bank.retry(ada, { from_steps: ['charge'] })).paid).toEqual(['charge', 'ship']);
+    expect((await bank.retry(id)).paid).toEqual(['mail']);
+  });
+
+  it('leaves a failure after it to the failure handler', async () => {
+    const bank = await open();
+    await addHandler(bank, { type: '*' });
+    bank.broken.add('note');
+    const refund = step('refund', { ...afterFailure, undoes: true });
+    await bank.run({ workflow: { steps: [...order, refund, step('note', { after: ['refund'] })] } });
+    expect(bank.paid).toEqual(['charge', 'refund', 'alarm']);
+  });
+
   it('lets a workflow succeed if it cleans up after every end', async () => {
     const bank = await open();
     bank.repair();

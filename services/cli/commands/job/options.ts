@@ -97,7 +97,8 @@ export const retryOptions = {
   skipRepaired: {
     schema: negatable(),
     default: true,
-    description: 'With a filter: leaves out, and names, the failed runs of a schedule that has succeeded since.',
+    description:
+      'With a filter: leaves out, and names, the failed runs of a schedule that has succeeded since, and those whose task was submitted again.',
   },
   fromStart: {
     schema: bool(),

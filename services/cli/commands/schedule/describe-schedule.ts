@@ -12,6 +12,7 @@ import { formatDuration } from '../../../../shared/time/duration.js';
 import { describeWork } from '../../output/describe-work.js';
 import { formatParams, formatRecord, formatTime, shortName } from '../../output/output.js';
 import { originalTaskId } from '../../../../shared/job/names/shown-task-id.js';
+import type { BlockingPolicy__Output } from '../../../../shared/grpc/generated/lts/v1/BlockingPolicy.js';
 
 /** Describes a schedule for display, including defaults that its job leaves out. */
 export function describeSchedule(schedule: Schedule__Output): string {
@@ -48,7 +49,10 @@ export function describeSchedule(schedule: Schedule__Output): string {
         : 'yes, never two runs at once',
     ],
     ['misfire', plan === undefined ? '' : misfireText(plan.misfire)],
-    ['blocking', plan === undefined ? '' : blockingText(plan.blocking)],
+    [
+      'blocking',
+      plan === undefined ? '' : blockingText(plan.blocking, job?.data_period ? job.blocking_policy : undefined),
+    ],
     ['start', formatTime(job?.start_time ?? 0)],
     ['end', formatTime(job?.end_time ?? 0)],
     ['runs', schedule.ended_at === 0 ? summaryOf(schedule).runs : ''],
@@ -131,7 +135,14 @@ function misfireText({ action, threshold, newest, window }: SchedulePlan['misfir
   return `${action}${which}, when late by more than ${formatDuration(threshold)}`;
 }
 
-function blockingText({ strategy, limit, queue }: SchedulePlan['blocking']): string {
+/** @param ofPeriods the policy that a schedule with data periods has named, or null. Undefined without periods */
+function blockingText(
+  { strategy, limit, queue }: SchedulePlan['blocking'],
+  ofPeriods: BlockingPolicy__Output | null | undefined,
+): string {
+  const isUnnamed = ofPeriods === null || ofPeriods?.strategy === 'BLOCKING_STRATEGY_UNSPECIFIED';
+  if ((isUnnamed && strategy === 'DISCARD_LATER') || (strategy === 'SERIAL' && ofPeriods?.limit === 0))
+    return `runs wait for each other if each period has one; otherwise ${strategy}`;
   if (strategy === 'SERIAL') return `SERIAL, ${queue} may wait`;
   if (strategy === 'CONCURRENT') return `CONCURRENT, ${limit === 0 ? 'any number' : `at most ${limit}`} at once`;
   return strategy;

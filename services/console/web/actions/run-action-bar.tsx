@@ -1,10 +1,9 @@
-import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { shownTaskId } from '../../../../shared/job/names/shown-task-id.js';
 import { readJournal } from '../../../../shared/workflow/journal.js';
 import { askAgain } from '../components/ask-again.js';
 import { ask } from '../components/dialog.js';
-import { cancelRuns, runAgain, runNow } from '../components/run-actions.js';
+import { cancelRuns, runNow } from '../components/run-actions.js';
 import { isLive } from '../components/run-table.js';
 import { stateOf } from '../components/state.js';
 import { dismissRuns } from '../failures/dismiss.js';

@@ -140,11 +140,7 @@ function ConfirmDialog({ question }: { question: Confirmation }): JSX.Element {
             {t.back}
           </button>
           {answer && (
-            <button
-              type="button"
-              class="danger"
-              onClick={({ detail: clicks }) => clicks > 1 || void run(answer.consent)}
-            >
+            <button type="button" class="danger" onClick={({ detail }) => detail > 1 || void run(answer.consent)}>
               {t[answer.label]}
             </button>
           )}

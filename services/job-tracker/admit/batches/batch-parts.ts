@@ -40,8 +40,8 @@ function requireOwnId(stored: InstanceRow | undefined, name: string, runId: stri
 }
 
 /**
- * Corrects the store's answer for a part of a batch: other content than in an earlier attempt is no conflict. A part that `addParts` has stored
- * joins the batch, which DUPLICATE_IGNORED tells the worker.
+ * Corrects the store's answer for a part of a batch: other content than in an earlier attempt is no conflict. A part that
+ * `addParts` has stored joins the batch, which DUPLICATE_IGNORED tells the worker.
  *
  * @param run the current attempt of its run, if there is one
  */

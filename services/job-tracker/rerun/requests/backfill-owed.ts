@@ -94,13 +94,7 @@ export async function owedAmong(
     list('UNCERTAIN', sampled, `a sample may have done part of ${wordsFor(ledger).named(sampled)}, which runs again`),
     list('UNCERTAIN', unknown, unknownWarning(times, new Set(unknown), ledger)),
   ].flat();
-  return {
-    owed: open,
-    done: times.filter(isDone),
-    unknown,
-    rows,
-    storedIds: all.map(({ id }) => id),
-  };
+  return { owed: open, done: times.filter(isDone), unknown, rows, storedIds: all.map(({ id }) => id) };
 }
 
 /** Returns the note about dismissed times for a backfill that runs all its times. */

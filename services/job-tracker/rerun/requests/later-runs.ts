@@ -8,6 +8,8 @@ import { runsEachPeriodOnce } from './rival-runs.js';
 type Store = WithStatus<'findInstance' | 'listInstances' | 'findSchedule' | 'findJobs' | 'findPastPeriods'>;
 
 const pageRows = 1_000;
+/** The key of each submitted single job that is live or has succeeded. */
+const anyWork = '*';
 
 /** Runs of one task, from the newest one down to `reached`. */
 interface TaskRuns {
@@ -21,7 +23,13 @@ export function workKeyOf(row: InstanceRow, job: Job__Output): string {
   const { period } = periodOfRow(job, row);
   if (period) return `${period.from} ${period.until}`;
   const params = Object.entries(job.ext_params).toSorted(([a], [b]) => (a < b ? -1 : 1));
-  return hash('sha256', Buffer.concat([Buffer.from(JSON.stringify([row.type, params])), job.payload]));
+  return hash(
+    'sha256',
+    Buffer.concat([
+      Buffer.from(JSON.stringify([row.type, params, job.workflow, job.script, job.web_call, job.grpc_call])),
+      job.payload,
+    ]),
+  );
 }
 
 /**
@@ -40,20 +48,25 @@ export class LaterRuns {
     this.#counts = counts;
   }
 
-  /** Runs that only wait count as well. */
-  async has(row: InstanceRow): Promise<boolean> {
+  /**
+   * Returns `same` if its work has run again, or waits to. Returns `other` if its task has only got a job with other data,
+   * which has not failed: that may be a correction, or work for another customer.
+   */
+  async find(row: InstanceRow): Promise<'same' | 'other' | undefined> {
     const { nodeGroup, taskId, scheduledAt, seq } = row;
     const isSingle = scheduledAt === 0;
     // Each run of `sendOrStart` has other messages.
-    if (row.passesMessages) return false;
-    if (isSingle && ((await this.#store.status.findInstance({ nodeGroup, taskId }))?.seq ?? 0) <= seq) return false;
+    if (row.passesMessages) return undefined;
+    if (isSingle && ((await this.#store.status.findInstance({ nodeGroup, taskId }))?.seq ?? 0) <= seq) return undefined;
     const readsJobs = isSingle || (await runsEachPeriodOnce(this.#store, row));
     const [key = ''] = (await this.#keysOf([row], readsJobs))[0] ?? [];
     const name = `${taskId} ${isSingle}`;
     const before = this.#tasks.get(name) ?? Promise.resolve({ newest: new Map(), reached: Infinity });
     const runs = before.then((read) => this.#search(row, key, read, readsJobs));
     this.#tasks.set(name, runs);
-    return ((await runs).newest.get(key) ?? 0) > seq;
+    const { newest } = await runs;
+    if ((newest.get(key) ?? 0) > seq) return 'same';
+    return isSingle && (newest.get(anyWork) ?? 0) > seq ? 'other' : undefined;
   }
 
   /** Reads on until it has found the key, or has reached the run. */
@@ -80,7 +93,12 @@ export class LaterRuns {
         const [run, job] = [runs[keys.length] as InstanceRow, decodeJob(bytes)];
         const ofTime = run.scheduledAt > 0 ? [`${run.scheduledAt}`] : [];
         const ofWork = run.scheduledAt === 0 || job.data_period ? [workKeyOf(run, job)] : [];
-        keys.push(job.sample ? [run.id] : [...ofWork, ...ofTime]);
+        const mayCorrect =
+          ofTime.length === 0 &&
+          !job.data_period &&
+          job.repeats === '' &&
+          (run.endedAt === 0 || run.state === 'SUCCEEDED');
+        keys.push(job.sample ? [run.id] : [...ofWork, ...ofTime, ...(mayCorrect ? [anyWork] : [])]);
       }
     return keys;
   }

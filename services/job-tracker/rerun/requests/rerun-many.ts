@@ -103,14 +103,19 @@ async function rerunByFilter(
   const { store, clock, searches } = deps;
   const filter = { ...endedFilter(request), nodeGroup: request.node_group, limit: maxRows };
   const max = pageSize(request.page_size, maxRows, maxRows);
+  const warnings: string[] = [];
   // A run that was cancelled has not done the work. If the filter selects it, its own rerun will.
   const counts = (run: InstanceRow): boolean => !isWithdrawn(run) || filter.states.includes(run.state);
   const [later, rivals] = [new LaterRuns(store, counts), new RivalRuns(store)];
   const isStillOwed = async (row: InstanceRow): Promise<boolean> => {
     if ((await withReruns(store, [row])).slice(1).some(counts)) return false;
-    return (await rivals.isOwed(row, filter.states)) ?? !(await later.has(row));
+    const ofPeriod = await rivals.isOwed(row, filter.states);
+    if (ofPeriod !== undefined) return ofPeriod;
+    const found = await later.find(row);
+    if (found !== 'other' || request.with_repaired) return found !== 'same';
+    if (warnings.length < maxWarnings - 1) warnings.push(resubmittedWarning(row));
+    return false;
   };
-  const warnings: string[] = [];
   const done: RerunPage = { answers: [], skipped: 0, warnings, nextToken: request.page_token };
   const order = new RerunOrder(
     (before) => searches.run(() => store.status.listInstances({ ...filter, before })),
@@ -142,6 +147,10 @@ async function rerunByFilter(
 
 function dismissedWarning(count: number): string {
   return `${counted(count, 'dismissed failure was', 'dismissed failures were')} left out; to retry a dismissed run, give its instance id`;
+}
+
+function resubmittedWarning({ id, taskId }: InstanceRow): string {
+  return `skipped run ${id} of ${taskId}, because that task was submitted again with other data; if that was no correction of it, run it with: lts job retry ${id}`;
 }
 
 function repairedWarning({ id, taskId }: InstanceRow): string {

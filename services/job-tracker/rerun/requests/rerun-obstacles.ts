@@ -11,7 +11,7 @@ import { withFollowers } from '../../../../shared/workflow/order-steps.js';
 import { planWorkflowRerun } from '../../../../shared/rerun/plan-workflow.js';
 import { proxiedStep } from '../../../../shared/workflow/step-elsewhere.js';
 import { forEachOfRun, withItemSteps } from '../../../../shared/workflow/step-items.js';
-import { obstacle, type PlanRow, remark } from '../../../../shared/rerun/plan.js';
+import { obstacle, type PlanRow, remark, withoutAdvice } from '../../../../shared/rerun/plan.js';
 import { isCompletedWithoutParts, isForDeletedRun, isUnknownEnd } from '../../../../shared/job/ends/end-cause.js';
 import { leaseMsOf } from '../../dispatch/poll-incarnation.js';
 import { reviewAdders } from '../history/adding-parts.js';
@@ -30,9 +30,17 @@ import { withRepeated, withReruns } from '../../store/find-runs.js';
 import type { InstanceRow, PartOutline } from '../../store/status-store.js';
 import { lateSuccess, lateSuccessOfParts } from './late-success.js';
 import { jobOf } from '../../manage/run-state.js';
-import { type CurrentJob, currentStep, reviewLaterSteps, reviewUndoneSteps } from './undone-work.js';
+import {
+  type CurrentJob,
+  currentStep,
+  fromStepOptions,
+  reviewLaterSteps,
+  reviewUndoneSteps,
+  undoneStepsOf,
+} from './undone-work.js';
 import { durableObstacles } from './durable-rerun.js';
 import { undoingSteps } from '../../../../shared/workflow/undoes.js';
+import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.js';
 
 export const gapObstacle: PlanRow[] = obstacle(
   'UNKNOWN',
@@ -166,9 +174,12 @@ export async function stepsOf(
   const repeated = steps.filter(
     ({ name = '' }) => parts.has(name) && (plan.get(name) === 'WHOLE' || undoing.has(name)),
   );
-  const later = reviewLaterSteps(row.id, repeated, (name) => begun.get(name)?.end !== 'SUCCEEDED', current);
+  const [naming, others] = [true, false].map((names) =>
+    repeated.filter((step) => undoneStepsOf(step, current).length > 0 === names),
+  ) as [Step[], Step[]];
+  const later = reviewLaterSteps(row.id, others, (name) => begun.get(name)?.end !== 'SUCCEEDED', current);
   const unfinished = [...parts].filter(([name]) => begun.get(name)?.end === 'FAILED' && plan.get(name) !== 'RESUME');
-  const aftermath = withFollowers(steps, later.names);
+  const aftermath = withFollowers(steps, [...later.names, ...naming.map(({ name = '' }) => name)]);
   const keepsWork = async (name: string): Promise<boolean> => {
     if (!begun.has(name)) return false;
     if (decided.has(name) || plan.get(name) === 'KEEP') return true;
@@ -185,7 +196,7 @@ export async function stepsOf(
         plan.get(name) === 'RESUME' && !decided.has(name) && !parts.has(name) && isForDeletedRun(cause),
     )?.[0],
     later: later.rows,
-    keptUndone: await reviewUndoneSteps(row.id, repeated, keepsWork, current),
+    keptUndone: await reviewUndoneSteps(row.id, naming, keepsWork, current),
     unfinished: new Map(unfinished.map(([name, { id }]) => [name, id])),
     redoesWork:
       (rerun?.from_steps ?? []).some((name) => begun.get(name)?.end === 'SUCCEEDED' && !aftermath.has(name)) ||
@@ -209,13 +220,19 @@ export async function reviewStep(store: ObstacleStore, id: string, current: Curr
     return there ? reviewStep(store, there.id, current) : [];
   }
   if (!job.workflow) return [...durableObstacles(await journalOf(store, row)), ...(await runnerObstacles(store, row))];
-  const { resumed, later, unknown } = await stepsOf(store, row, null, current);
+  const { resumed, later, keptUndone, unknown } = await stepsOf(store, row, null, current);
   const reviews = [unknown ? gapObstacle : []];
   for (const [name, inner] of resumed)
     reviews.push(
       await reviewStep(store, inner, forEachOfRun(job.workflow) ? current : currentStep(current, name)?.job),
     );
-  return [...reviews, later].flat();
+  // The options of the outer retry would repeat the work of all other steps or items too.
+  const undone = [...keptUndone, ...later].map(({ from_steps: steps = [], ...each }) => {
+    const options = steps.length > 0 ? fromStepOptions(steps) : '--from-start';
+    const advice = `to do that work again, first finish "lts job retry ${id} ${options}", then retry the run around it`;
+    return { ...each, text: `${withoutAdvice(each.text)}; ${advice}` };
+  });
+  return [...reviews, undone].flat();
 }
 
 /** Names a step in the obstacles that it has, and adds advice to them. */

@@ -45,6 +45,7 @@ import { withdrawnRerun } from '../history/withdrawn-rerun.js';
 import { cutOff, maxParts, WorkRows } from './work-rows.js';
 import { hasParts } from '../../queue/part-pages.js';
 import { findRejections, overruledIn, rejectionRows } from './rejections.js';
+import { unfinishedUndos } from './unfinished-undos.js';
 
 type Store = ObstacleStore & WithStatus<'findSchedule' | 'listInstances' | 'countMessages'>;
 
@@ -63,26 +64,21 @@ export async function planRerun(
   if (row.erased) throw new LtsError('RUN_ERASED', `run ${row.id} was erased, so it cannot run again`);
   const job = jobOf(row);
   const around = await enclosingRunOf(store, row);
-  const rows = await repeatedWork(store, row, request.only_failed);
-  const undone = around ? await reviewUndoneAround(store, row, request.only_failed || choosesSteps(request)) : [];
+  const rows = [...(await repeatedWork(store, row, request.only_failed)), ...(await unfinishedUndos(store, row))];
+  const isChosen = choosesSteps(request);
+  const undone = around ? await reviewUndoneAround(store, row, request.only_failed || isChosen) : [];
   const mayGoOn = forceReasonsOf(undone).length === 0;
   rows.push(...undone, ...remark('NOTE', around && (await aloneWarning(store, around, mayGoOn))));
   const journal = await journalOf(store, row);
   const hasSteps = journal !== undefined;
-  const keeps = (request.only_failed || choosesSteps(request)) && (hasSteps || (await canGoOn(store, row, job)));
+  const keeps = (request.only_failed || isChosen) && (hasSteps || (await canGoOn(store, row, job)));
   if (!keeps) return { again: { repeats: '', rerun: null }, rows: rows.concat(await wholeRun(store, row, request)) };
-  const erased = (await withRepeated(store, row)).find((run) => run.erased);
-  if (erased)
-    throw new LtsError(
-      'RUN_ERASED',
-      `run ${row.id} repeats the erased run ${erased.id}, so it can only run again with --from-start`,
-    );
+  await refuseErasedWork(store, row);
   const isDeleted = await isWorkDeleted(store, row);
   if (row.state === 'SUCCEEDED' && job.followers.length > 0 && request.from_steps.length === 0)
     rows.push(
       ...remark('RUNS', 'its downstream schedules start again, except those that run once for each data period'),
     );
-  const isChosen = choosesSteps(request);
   const stored = job.workflow ? await storedSteps(store, row, job.rerun) : undefined;
   const durable = journal && durableRerunOf(row, journal, request);
   const isNamedSuccess = row.state === 'SUCCEEDED' && request.instance_id !== '' && !isChosen;
@@ -118,6 +114,15 @@ export async function planRerun(
     again: { repeats: isDeleted ? '' : row.id, rerun, ...(sharding && { sharding }) },
     rows: [...(await work.of(row, '', rerun, await currentJobOf(store, row))), ...found],
   };
+}
+
+async function refuseErasedWork(store: Store, row: InstanceRow): Promise<void> {
+  const erased = (await withRepeated(store, row)).find((run) => run.erased);
+  if (erased)
+    throw new LtsError(
+      'RUN_ERASED',
+      `run ${row.id} repeats the erased run ${erased.id}, so it can only run again with --from-start`,
+    );
 }
 
 /** Returns the rows of a rerun that keeps nothing. */
@@ -194,7 +199,7 @@ async function reviewSteps(
       id &&
       !(await hasSavedWork(store, id)) &&
       (await stepsOf(store, row, { ...rerun, from_steps: [name] }, current));
-    const isHarmless = from && forceReasonsOf(from.later).length === 0;
+    const isHarmless = from && forceReasonsOf([...from.later, ...from.keptUndone]).length === 0;
     const onwards = isHarmless ? `; or, to run the steps after it too, use --from-step ${name} on this run` : '';
     throw new LtsError(
       'NOT_CHANGEABLE',

@@ -31,18 +31,22 @@ export interface TaskPlace {
   behind?: string;
 }
 
-/** Decides that a rerun waits in line, unless the newest live run of its task does the same work. */
+/** Decides that a rerun waits in line, unless the newest live run of its task does the same work, or may be replaced. */
 export async function placeInTask(
   { store }: RerunDeps,
   row: InstanceRow,
   payload: Buffer | undefined,
 ): Promise<TaskPlace> {
-  if (row.scheduledAt > 0) return { waitsInLine: true };
   const job = { ...decodeJob(withTaskOfPart(row, row.job ?? Buffer.alloc(0))), ...(payload && { payload }) };
-  const live = await store.status.findInstance({ nodeGroup: row.nodeGroup, taskId: job.task_id });
-  if (live?.endedAt !== 0) return { waitsInLine: true };
-  const isSameWork = !job.passes_messages && workKeyOf(live, jobOf(live)) === workKeyOf(row, job);
-  return isSameWork ? { waitsInLine: false } : { waitsInLine: true, behind: live.id };
+  const live = await store.status.findInstance({ nodeGroup: row.nodeGroup, taskId: job.task_id || row.taskId });
+  // The runs of a live schedule follow its own rules.
+  if (live?.endedAt !== 0 || live.scheduledAt > 0) return { waitsInLine: true };
+  // The times of an ended schedule have the same data, but are different work.
+  const isComparable = !job.passes_messages && (row.scheduledAt === 0 || job.data_period !== null);
+  const isSameWork = isComparable && workKeyOf(live, jobOf(live)) === workKeyOf(row, job);
+  // The next submit would replace the rerun, as the last in the line, and let this job run.
+  const isReplaceable = live.attempts === 0 && jobOf(live).replace_on_exist && jobOf(live).repeats === '';
+  return isSameWork || isReplaceable ? { waitsInLine: false } : { waitsInLine: true, behind: live.id };
 }
 
 /** @param hasLedger whether the rerun must be entered into the ledger of an ended schedule */
