@@ -83,7 +83,7 @@ const rows: readonly (readonly [string, string, string, string, string])[] = [
     '',
     methods('operate'),
   ],
-  ['the job of a retry', `${rerun}/rerun-many.js`, 'deps.checkStart?.(decodeJob(job));', '', methods('operate')],
+  ['the job of a retry', `${rerun}/start-rerun.js`, 'deps.checkStart?.(decodeJob(job));', '', methods('operate')],
   [
     'the steps of a changed workflow',
     `${rerun}/change-workflow.js`,

@@ -69,7 +69,7 @@ it('a run by hand that is requested again after its schedule has got a limit doe
   await fixture.answer(
     schedules.update({ ...name, instanceId: '', change, fields: ['rely_on_prev_cycle'], version: 0 }),
   );
-  expect(await trigger(first)).toEqual({ instanceId: first, waits: false });
+  expect(await trigger(first)).toEqual({ instanceId: first, waits: false, isResent: true });
   await fixture.pass(6_000);
   expect(await trigger(next)).toEqual({ instanceId: next, waits: false });
 });

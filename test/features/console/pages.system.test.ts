@@ -166,7 +166,7 @@ describe('the console', () => {
     await question.getByText('kept 3 steps').waitFor();
     expect(await question.locator('.names li').allTextContents()).toEqual(['update-stock', 'remove-drafts']);
     await question.getByRole('button', { name: 'Mark as succeeded' }).click();
-    await shows('step remove-drafts has run after the failure');
+    await shows('The job starts again.');
     await page.getByRole('link', { name: 'Open the run' }).last().click();
     await steps.filter({ hasText: /order.*Counts as succeeded/ }).waitFor();
     await steps.filter({ hasText: /update-stock.*Succeeded/ }).waitFor();

@@ -114,13 +114,6 @@ it('shows the leader in a short summary of the cluster', async () => {
   expect(text).not.toMatch(/"(owners|owned|holders)"/);
 });
 
-// Last, since it stops the tracker.
-it('has pages of the FailStore', async () => {
-  await services.tracker.stop();
-  await call('JobService/SubmitJobs', { jobs: ['a', 'b', 'c', 'd'].map((task_id) => ({ task_id, node_group: 'g' })) });
-  expect(await pages('FailStoreService/ListEntries', 'entries', { page_size: 2 })).toEqual([2, 2]);
-});
-
 it('gives a result to a poll without a lease, and only acknowledges for one that names a result', async () => {
   const [group, ids] = [{ submit_node_group: 'polling' }, [] as string[]];
   for (const task_id of ['first', 'second']) {
@@ -134,4 +127,11 @@ it('gives a result to a poll without a lease, and only acknowledges for one that
   expect(acknowledged.result).toBeNull();
   expect((await call('FeedbackService/TakeFeedback', group)).result?.instance_id).toBe(ids[1]);
   expect((await call('FeedbackService/TakeFeedback', group)).result).toBeNull();
+});
+
+// Last, since it stops the tracker.
+it('has pages of the FailStore', async () => {
+  await services.tracker.stop();
+  await call('JobService/SubmitJobs', { jobs: ['a', 'b', 'c', 'd'].map((task_id) => ({ task_id, node_group: 'g' })) });
+  expect(await pages('FailStoreService/ListEntries', 'entries', { page_size: 2 })).toEqual([2, 2]);
 });

@@ -138,7 +138,7 @@ it.each(storesFor('postgres'))(
 
     expect(await command('job', 'retry', '--group', 'g', '--all')).toMatchObject({
       code: 0,
-      err: '0 jobs run again\n300 were skipped: their task has run since\n',
+      err: '0 jobs run again\n300 were skipped: their work has run since\n',
     });
     const [ended] = await listed('--task-id', 't7', '--state', 'FAILED');
     const id = ended?.instance_id ?? '';

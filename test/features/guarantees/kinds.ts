@@ -115,7 +115,7 @@ export const kinds: readonly Kind[] = [
         steps: [
           { name: 'a', job: work },
           { name: 'b', job: work, after: 'a' },
-          { name: 'alarm', job: { type: 'nothing' }, on_any_failure: true },
+          { name: 'alarm', job: { type: 'nothing' }, on_any_failure: true, undoes: false },
         ],
       },
     }),

@@ -48,13 +48,10 @@ it.each([
   [0, [2, 1], true],
   [2, [2, 1], false],
   [0, [2], false],
-])('count %i with the loads %j warns: %s', async (count, loads, warns) => {
-  const { message } = await suite.client.submit({
-    node_group: 'g',
-    task_id: `loads-${count}-${loads.length}`,
-    sharding: { count, loads },
-  });
-  expect(message.includes('without count')).toBe(warns);
+])('count %i with the loads %j is refused: %s', async (count, loads, isRefused) => {
+  const job = { node_group: 'g', task_id: `loads-${count}-${loads.length}`, sharding: { count, loads } };
+  const refusal = await suite.client.submit(job).then(() => '', String);
+  expect(refusal).toMatch(isRefused ? /give sharding.count/ : /^$/);
 });
 
 it('shows an archive, and keeps its hidden header only for the same server', async () => {

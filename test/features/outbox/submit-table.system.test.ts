@@ -122,9 +122,11 @@ describe.each(kinds)('the table lts_submit on %s', (kind) => {
   });
 
   it.runIf(kind === 'postgres')('needs no right on lts_outbox, except to move its rows', async () => {
-    await db.script(`CREATE TABLE lts_outbox (seq bigint, instance_id text, node_group text, job text, created_at bigint, error text); CREATE ROLE narrow LOGIN;
+    await db.script(`CREATE TABLE lts_outbox (seq bigint, instance_id text, node_group text, job text, created_at bigint, error text, size integer); CREATE ROLE narrow LOGIN;
       GRANT SELECT, INSERT, UPDATE, DELETE ON lts_submit, lts_outbox_relay TO narrow`);
-    onTestFinished(async () => void (await db.script('DROP TABLE lts_outbox')));
+    onTestFinished(async () => {
+      await db.script('DROP TABLE lts_outbox');
+    });
     const narrow = ['--from', database.url.replace('//postgres@', '//narrow@')];
     expect(await lts(['outbox', 'status', ...narrow])).toMatchObject({ code: 0 });
     expect((await lts(['outbox', 'move', ...narrow])).err).toContain('permission denied for table lts_outbox');

@@ -148,7 +148,7 @@ describe('a schedule that is made again', () => {
     await failUntil('01-01T10:00');
     await remove();
     const [failed] = (await office.call('AdminService/ListInstances', name)).instances;
-    await office.submit({ trigger_time: timeOf('01-03'), time_zone: '' });
+    await office.submit({ trigger_time: timeOf('01-03'), time_zone: '', replace_on_exist: true });
     const { jobs } = await office.call('JobService/RetryJobs', {
       node_group: 'g',
       instance_id: failed?.instance_id ?? '',

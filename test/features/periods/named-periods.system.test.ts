@@ -1,5 +1,6 @@
 /** Operators name periods, see which are open, and skip a time. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import type { NewTrigger } from '../../../services/job-client/schedules/schedules.js';
 import { eventually } from '../../kit/eventually.js';
 import { Office, timeOf } from '../../harness/played/office.js';
 
@@ -11,7 +12,7 @@ const bill = { task_id: 'bill', node_group: 'g' };
 const monthly = { cron_expression: '0 9 1 * *', data_period: { unit: 'MONTH' } } as const;
 const daily = { cron_expression: '0 9 * * *', data_period: { unit: 'DAY' } } as const;
 const pass = (): Promise<void> => office.until(office.now + 60_000);
-const trigger = (fields: { period?: string; payload?: string }): Promise<void> =>
+const trigger = (fields: Omit<NewTrigger, 'task_id' | 'node_group'>): Promise<void> =>
   office.stage.during(office.stage.client.schedules.trigger({ ...bill, ...fields })).then(pass);
 const backfill = (period: string): Promise<void> =>
   office.call('ScheduleService/BackfillSchedule', { ...bill, period }).then(pass);
@@ -68,9 +69,9 @@ it('a failed month stays open through other successes, a sample, a restart and t
   await office.until('02-01T09:10');
   office.failing.clear();
   await trigger({ period: '2090-12' });
-  await trigger({ payload: 'acme' });
+  await trigger({ payload: 'acme', sample: true });
   await untilOpen('2091-01');
-  expect(await states('2091-01')).toEqual(['2091-01 uncertain']);
+  expect(await states('2091-01')).toEqual(['2091-01 failed']);
   await office.stage.restartTracker();
   await office.until('03-02');
   await office.purge();
@@ -99,9 +100,9 @@ it('a program that triggers each run with a payload starts its followers, also a
   await office.submit({ ...daily, task_id: 'mail', cron_expression: '@never' });
   await office.submit({ ...daily, cron_expression: '@never', followers: ['mail'] });
   office.failing.add('bill');
-  await trigger({ payload: 'file-1' });
+  await trigger({ payload: 'file-1', whole_period: true });
   office.failing.clear();
-  await trigger({ payload: 'file-1' });
+  await trigger({ payload: 'file-1', whole_period: true });
   expect(office.billed('mail')).toEqual(['2090-12-31']);
 });
 
@@ -109,7 +110,7 @@ it('a sample does not take the period of a follower from its leader', async () =
   await office.until('01-01T01:00');
   await office.submit({ ...daily, cron_expression: '@never' });
   await office.submit({ ...daily, task_id: 'load', followers: ['bill'] });
-  await trigger({ payload: 'acme' });
+  await trigger({ payload: 'acme', sample: true });
   await office.until('01-01T10:00');
   expect(office.billed()).toEqual(['2090-12-31', '2090-12-31']);
 });
@@ -145,26 +146,13 @@ it.each([[[]], [['bill', 'load']]])(
     await office.submit({ ...daily, followers: ['mail'] });
     if (all.length > 0)
       await office.submit({ ...daily, task_id: 'load', cron_expression: '0 8 * * *', followers: ['mail'] });
-    await trigger({ payload: 'acme' });
+    await trigger({ payload: 'acme', sample: true });
     await office.until('01-01T08:30');
     expect(office.billed('mail')).toEqual([]);
     await office.until('01-01T10:00');
     expect(office.billed('mail')).toEqual(['2090-12-31']);
   },
 );
-
-it('the plan warns before a trigger with its own data closes a half-done period', async () => {
-  await office.submit(daily);
-  office.failingLate.add('bill');
-  await office.until('01-01T10:00');
-  const planned = office.stage.client.schedules.trigger({
-    ...bill,
-    period: '2090-12-31',
-    payload: 'acme',
-    dry_run: true,
-  });
-  expect((await office.stage.during(planned)).warnings.join()).toContain('this counts as the run');
-});
 
 it('only an update that moves a skipped time warns of it', async () => {
   await office.submit(daily);

@@ -183,26 +183,17 @@ it('the run of tonight does not end a backfill that waits for its retry', async 
 });
 
 describe('a trigger with its own payload', () => {
-  it('leaves a failed period open and uncertain: only a retry by id runs it, and then its follower', async () => {
+  it('as a sample starts no follower, and is named in the plan of the repair that runs its period', async () => {
     const [bank, id] = await night({ ...plain, followers: ['mail'] }, ['0']);
-    const { stage } = bank;
-    const { warnings } = await stage.during(stage.client.schedules.trigger({ ...task, payload: 'sample' }));
-    expect(warnings.join()).toMatch(/does not count for the period of \S+, which stays open/);
-    await stage.advance(minuteMs);
-    const filled = await stage.during(
-      stage.client.schedules.backfill({ ...task, time_from: stage.clock.now() - 60 * minuteMs }),
-    );
-    const retried = await stage.during(stage.client.retry(task));
-    await stage.advance(minuteMs);
-    for (const reply of [filled, retried]) expect(reply.warnings.join()).toMatch(/^skipped .*2090-12-31.*own payload/);
-    expect(bank.paid).toEqual(['sample']);
-    await bank.retry(id);
-    expect(bank.paid).toEqual(['sample', '0', 'mail']);
+    await trigger(bank, { payload: 'sample', sample: true });
+    expect(await bank.retry(id)).toMatchObject({ paid: ['0', 'mail'], warning: expect.stringContaining('the sample') });
   });
 
   it('counts for the period that it names', async () => {
     const [bank, id] = await night({ ...plain, followers: ['mail'] }, ['0']);
-    await bank.stage.during(bank.stage.client.schedules.trigger({ ...task, payload: 'fixed', period: '2090-12-31' }));
+    await bank.stage.during(
+      bank.stage.client.schedules.trigger({ ...task, payload: 'fixed', period: '2090-12-31', whole_period: true }),
+    );
     await bank.stage.advance(minuteMs);
     expect(bank.paid).toEqual(['fixed', 'mail']);
     expect(await bank.refusalOf(id, onlyFailed)).toContain('same period is SUCCEEDED');
@@ -211,7 +202,7 @@ describe('a trigger with its own payload', () => {
   it('is not retried by a filter in place of the whole run', async () => {
     const [bank] = await night(plain, ['0']);
     bank.broken.add('sample');
-    await trigger(bank, { payload: 'sample' });
+    await trigger(bank, { payload: 'sample', sample: true });
     bank.repair();
     await bank.stage.during(bank.stage.client.retry(task));
     await bank.stage.advance(minuteMs);
@@ -220,7 +211,7 @@ describe('a trigger with its own payload', () => {
 
   it('does not repeat the period of a follower', async () => {
     const [bank] = await night({ ...plain, followers: ['mail'] }, []);
-    await trigger(bank, { payload: 'late' });
+    await trigger(bank, { payload: 'late', whole_period: true });
     expect(bank.paid).toEqual(['0', 'mail', 'late']);
   });
 });

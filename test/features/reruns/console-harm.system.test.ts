@@ -26,7 +26,8 @@ it('asks before it repeats a run that has succeeded', async () => {
 
 it('ships a refunded order only by force', async () => {
   const steps = [
-    { name: 'ship', job: { wait: { signal: 'packed', timeout: 1 } } },
+    { name: 'charge', job: { type: 'nothing' } },
+    { name: 'ship', job: { wait: { signal: 'packed', timeout: 1 } }, after: ['charge'] },
     { name: 'refund', job: { type: 'nothing' }, on_any_failure: true, undoes: true },
   ];
   const { instance_id: id } = await suite.run('refunded', { node_group: 'shop', workflow: { steps } });
@@ -38,6 +39,66 @@ it('ships a refunded order only by force', async () => {
   await button(page, 'Force').click();
   await shows('The job starts again.');
   expect(await runsOf('refunded')).toHaveLength(2);
+});
+
+it('asks whether a handler that states nothing has undone work', async () => {
+  const steps = [
+    { name: 'charge', job: { type: 'nothing' } },
+    { name: 'ship', job: { wait: { signal: 'packed', timeout: 1 } }, after: ['charge'] },
+    { name: 'tell', job: { type: 'nothing' }, on_any_failure: true },
+  ];
+  const { instance_id: id } = await suite.run('told', { node_group: 'shop', workflow: { steps } });
+  await open(`runs/${id}`);
+  await button(page, 'Run again').click();
+  await confirm(page, 'Run told again?', 'Run again');
+  await button(page, 'Nothing was undone').click();
+  await shows('The job starts again.');
+  expect(await runsOf('told')).toHaveLength(2);
+});
+
+it('shows the state of the typed period, and asks what changed data is for', async () => {
+  const monthly = { cron_expression: '0 3 1 * *', time_zone: 'UTC', data_period: { unit: 'MONTH' } } as const;
+  await suite.submit('fees', { ...yearly, ...monthly, type: 'nothing', payload: 'all' });
+  const { instance_id: id } = await suite.client.schedules.trigger({ ...nameOf('fees'), period: '2020-11' });
+  await suite.ended(id);
+  await open('schedules/shop/fees');
+  await button(page, 'Run now').click();
+  await page.locator('[name=period]').fill('2020-11');
+  await shows('The period of 2020-11 is done.');
+  await page.getByLabel('Payload').fill('acme');
+  await confirm(page, 'Run fees now?', 'Run now');
+  await shows('Say whether the changed data');
+  await page.getByLabel('A sample').check();
+  await confirm(page, 'Run fees now?', 'Run now');
+  await eventually(async () => (await runsOf('fees')).length === 2);
+  expect(await suite.client.get(nameOf('fees'))).toMatchObject({ period: '2020-11', job: { sample: true } });
+
+  await open(`runs/${id}`);
+  await choose(page, 'With another payload…');
+  await page.locator('[name=payload]').fill('corrected');
+  await confirm(page, 'With another payload', 'Run again');
+  await shows('Say whether the changed data');
+  await page.getByLabel('The whole period').check();
+  await confirm(page, 'With another payload', 'Run again');
+  await shows('The job starts again.');
+  expect((await runsOf('fees')).length).toBe(3);
+});
+
+it('runs past times once if the answer is lost', async () => {
+  await suite.submit('report', { ...yearly, cron_expression: '0 3 * * *', type: 'nothing' });
+  await open('schedules/shop/report');
+  await choose(page, 'Run a period…');
+  await page.getByLabel('Also times that have succeeded').check();
+  let isLost = false;
+  await page.route(/BackfillSchedule/, async (route) => {
+    if (isLost || route.request().postData()?.includes('dry_run')) return route.continue();
+    isLost = true;
+    return route.fetch().then(() => route.abort());
+  });
+  await confirm(page, 'report', 'Run them');
+  await confirm(page, 'does not answer', 'Run them');
+  await page.getByRole('dialog').waitFor({ state: 'hidden' });
+  expect(await runsOf('report')).toHaveLength(1);
 });
 
 it('leads with running a refunded order again from its charge', async () => {

@@ -19,9 +19,13 @@ const command = (line: string): Promise<Ended> => lts([...line.split(' '), '--ta
 const stepRows = 'kept        1 step: charge\nruns again  1 step: ship\n';
 
 it('the command prints each text once, and leaves the message in the table', async () => {
-  const { code, out, err } = await command(`job retry ${await failedOrder('told', false)} --only-failed --dry-run`);
-  expect([code, err, await countRuns('told')]).toEqual([0, `${stepRows}nothing was changed\n`, 1]);
-  expect(out).toContain('step settle has run after the failure');
+  const { code, out, err } = await command(`job retry ${await failedOrder('told', true)} --force --dry-run`);
+  expect([code, err, await countRuns('told')]).toEqual([
+    0,
+    `${stepRows}CHANGED     see the message\nnothing was changed\n`,
+    1,
+  ]);
+  expect(out).toContain('forced in spite of: step settle');
 });
 
 it('a refusal has its plan and its reason, also in a dry run by filter and in JSON', async () => {

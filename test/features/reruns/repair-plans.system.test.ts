@@ -56,18 +56,12 @@ function retry(made: Scene, run: RunRef, how: Partial<JobRetry> = {}): ReturnTyp
   );
 }
 
-it('lists steps and the parts of a failed one, with a note about a handler', async () => {
+it('lists steps and the parts of a failed one, and nothing about a handler that undoes nothing', async () => {
   const made = await shop();
   const bill = step('bill', 'load', { job: { type: 'bill', payload: 'ada bob' } });
   const steps = [step('load'), bill, step('mail', 'bill'), step('tell', [], { on_any_failure: true, undoes: false })];
   expect(await retry(made, await made.submit({ workflow: { steps } }))).toEqual([
-    [
-      'KEPT 1 step: load',
-      'KEPT 1 part of "bill": ada',
-      'RUNS 2 steps: bill, mail',
-      'RUNS 1 part of "bill": bob',
-      'NOTE step tell has run after the failure',
-    ],
+    ['KEPT 1 step: load', 'KEPT 1 part of "bill": ada', 'RUNS 2 steps: bill, mail', 'RUNS 1 part of "bill": bob'],
     ['bob', 'mail'],
   ]);
 });

@@ -54,7 +54,7 @@ describe('an order is not shipped after its refund', () => {
       },
     });
     broken.clear();
-    await expect(lts.client.retry({ ...run, ...choice })).rejects.toThrow(/step refund.*--force/);
+    await expect(lts.client.retry({ ...run, ...choice })).rejects.toThrow(/^UNDECLARED: step refund/);
     await lts.client.retry({ ...run, from_steps: ['charge'] });
     await lts.advance('1m');
     expect(effects).toEqual(['charge', 'refund', 'apology', 'charge', 'check', 'ship']);

@@ -79,23 +79,11 @@ describe('only_failed', () => {
     expect(made.effects).toEqual(['charge', 'refund', 'charge', 'ship']);
   });
 
-  it.each([false, true])(
-    'is advised from the step before a FAILURE edge, unless that undoes work (%s)',
-    async (undoes) => {
-      const made = await failed(
-        [...order, { ...step('chat'), after: [{ step: 'ship', when: 'FAILURE' as const }], undoes }],
-        'ship',
-      );
-      const refusal = await again(made, made.run).then(
-        () => '',
-        (error: Error) => error.message,
-      );
-      expect([refusal.includes('continued after its failed steps'), refusal.includes('--from-step ship')]).toEqual([
-        true,
-        !undoes,
-      ]);
-    },
-  );
+  it('is advised from the step before a FAILURE edge', async () => {
+    const chat = { ...step('chat'), after: [{ step: 'ship', when: 'FAILURE' as const }], undoes: false };
+    const made = await failed([...order, chat], 'ship');
+    await expect(again(made, made.run)).rejects.toThrow(/continued after its failed steps.*--from-step ship/);
+  });
 });
 
 describe('a step in another group', () => {

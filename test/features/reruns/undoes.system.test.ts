@@ -1,4 +1,4 @@
-/** A step or handler that ran after a failure blocks the repair only if it undoes work. */
+/** A step or handler that ran after a failure blocks the repair unless it undoes no work. */
 import { describe, expect, it } from 'vitest';
 import type { PlayedScheduler } from '../../../services/embedded/test-scheduler.js';
 import { type Flow, type RunRef, type Scene, scene, step } from '../../harness/played/scene.js';
@@ -45,9 +45,10 @@ async function retry({ lts }: Scene, request: object): Promise<string | undefine
 }
 
 describe.each(places)('a step for any failure in %s', (_, place) => {
-  it('gives a note', async () => {
+  it('that states nothing needs the answer that nothing was undone', async () => {
     const made = await failed({ steps: place(forAny()) });
-    expect(await retry(made, made.run)).toContain('step tell has run after the failure');
+    await expect(retry(made, made.run)).rejects.toThrow(/^UNDECLARED: .*step tell .* has run/);
+    await retry(made, { ...made.run, nothing_undone: true });
     expect(made.effects).toEqual(['bill', 'tell', 'send']);
   });
 
@@ -68,9 +69,10 @@ it.each([
   [{ from_steps: ['send'] }, ['send', 'clean']],
   [{ succeeded_steps: ['send'] }, ['clean']],
   [{ skipped_steps: ['send'] }, ['clean']],
-])('a step for any end does not block the retry %j', async (choice, effects) => {
+])('a step for any end blocks the retry %j only until nothing is said to be undone', async (choice, effects) => {
   const made = await failed({ steps: [...order, step('clean', [{ step: 'send', when: 'ALWAYS' }])] });
-  expect(await retry(made, { ...made.run, ...choice })).toContain('step clean has run');
+  await expect(retry(made, { ...made.run, ...choice })).rejects.toThrow(/^UNDECLARED: step clean/);
+  await retry(made, { ...made.run, ...choice, nothing_undone: true });
   expect(made.effects).toEqual(['bill', 'clean', ...effects]);
 });
 
@@ -78,23 +80,27 @@ it.each([
   ['RUN_STEP', ['send']],
   ['STEP_SUCCEEDED', []],
   ['SKIP_STEP', []],
-] as const)('a notice does not block %s in a held workflow', async (change, effects) => {
-  const made = await failed({ steps: forAny(), on_failure: 'HOLD' });
-  const request = { ...made.run, step: 'send', change: `WORKFLOW_CHANGE_${change}` } as const;
-  const { warnings } = await (made.lts as PlayedScheduler).call('JobService/ChangeWorkflow', request);
-  await made.lts.advance('1m');
-  expect(warnings).toEqual([expect.stringContaining('step tell has run')]);
-  expect([await made.stateOf(made.run), made.effects]).toEqual(['SUCCEEDED', ['bill', 'tell', ...effects]]);
-});
+] as const)(
+  'a notice blocks %s in a held workflow only until nothing is said to be undone',
+  async (change, effects) => {
+    const made = await failed({ steps: forAny(), on_failure: 'HOLD' });
+    const request = { ...made.run, step: 'send', change: `WORKFLOW_CHANGE_${change}` } as const;
+    const lts = made.lts as PlayedScheduler;
+    await expect(lts.call('JobService/ChangeWorkflow', request)).rejects.toThrow(/^UNDECLARED: step tell/);
+    await lts.call('JobService/ChangeWorkflow', { ...request, nothing_undone: true });
+    await made.lts.advance('1m');
+    expect([await made.stateOf(made.run), made.effects]).toEqual(['SUCCEEDED', ['bill', 'tell', ...effects]]);
+  },
+);
 
 const onFailure = (more: object): Steps => [...order, step('tell', [{ step: 'send', when: 'FAILURE' }], more)];
 
 it('a step on a FAILURE edge blocks until it gets undoes: false', async () => {
   const made = await failed({ steps: onFailure({}) });
   const request = { ...made.run, from_steps: ['send'] };
-  await expect(retry(made, request)).rejects.toThrow('undoes: false');
+  await expect(retry(made, request)).rejects.toThrow('does not state in undoes');
   await made.lts.client.schedules.update({ ...schedule, workflow: { steps: onFailure({ undoes: false }) } });
-  expect(await retry(made, request)).toMatch(/step tell has run after the failure$/);
+  await retry(made, request);
   expect(made.effects).toEqual(['bill', 'tell', 'send']);
 });
 
@@ -107,9 +113,9 @@ it.each([
 });
 
 it.each([
-  [false, false, 'is assumed to undo nothing', ['bill', 'send']],
-  [false, true, 'may have undone', ['bill']],
-  [true, false, 'may have undone', ['bill']],
+  [false, false, /^$/, ['bill', 'send']],
+  [false, true, /may have undone/, ['bill']],
+  [true, false, /may have undone/, ['bill']],
 ])('a failure handler that ran with undoes %s and now has %s %s', async (before, after, text, effects) => {
   const made = await scene();
   const declare = (revision: number, undoes: boolean): Promise<unknown> =>
@@ -122,7 +128,7 @@ it.each([
   await declare(1, before);
   await failed({ steps: order }, made);
   await declare(2, after);
-  expect(await retry(made, { states: ['FAILED'] })).toContain(text);
+  expect(await retry(made, { states: ['FAILED'] })).toMatch(text);
   expect(made.effects).toEqual(effects);
 });
 
@@ -193,7 +199,7 @@ describe('a step that names the steps that it undoes', () => {
 
   it.each(places.slice(1))('needs force in %s', async (_, place) => {
     const made = await failed({ steps: place(shop({ undoes: ['charge'] })) });
-    await expect(retry(made, made.run)).rejects.toThrow(/step refund .* may have undone/);
+    await expect(retry(made, made.run)).rejects.toThrow(/step refund .* undoes charge/);
   });
 
   it.each([
@@ -277,9 +283,9 @@ describe('a step that is retried alone after an undo', () => {
     expect(made.effects).toEqual(['charge', 'send']);
   });
 
-  it('gives a note if the undo names no steps', async () => {
+  it('needs force if the undo names no steps', async () => {
     const made = await failed({ steps: shop(true) });
-    expect(await retryAlone(made, 'send')).toMatch(/step refund .* may have undone earlier work/);
-    expect(made.effects.at(-1)).toBe('send');
+    await expect(retryAlone(made, 'send')).rejects.toThrow(/step refund .* may have undone .* --from-start/);
+    expect(made.effects).not.toContain('send');
   });
 });

@@ -54,15 +54,12 @@ describe('a failed part that the runner does not add again', () => {
     expect([final.paid, await bank.stateOf(final.id)]).toEqual([[], 'SUCCEEDED']);
   });
 
-  it('is named in the log, if it has saved none', async () => {
+  it('fails the retry too if it has saved no work', async () => {
     const [bank, id] = await failedRun({ type: 'uncharged' }, ['charge z']);
     bank.broken.add('z');
-    const second = await bank.retry(id, onlyFailed);
-    const lines = await bank.stage.during(bank.stage.client.logs(task));
-    expect([await bank.stateOf(second.id), lines.map(({ text }) => text)]).toEqual([
-      'SUCCEEDED',
-      [expect.stringContaining(await bank.part(id, 'z'))],
-    ]);
+    await bank.retry(id, onlyFailed);
+    const { state, message } = await bank.stage.during(bank.stage.client.get(task));
+    expect([state, message]).toEqual(['INSTANCE_STATE_FAILED', expect.stringContaining(await bank.part(id, 'z'))]);
   });
 });
 
@@ -84,7 +81,7 @@ describe('a half-done step from which its workflow has gone on', () => {
 
   it('is finished by the advice of the refusal, if it has a handler', async () => {
     const [bank, id] = await failedRun(
-      flow(step('s', [], shards), { ...step('mail'), after: [{ step: 's', when: 'FAILURE' }] }),
+      flow(step('s', [], shards), { ...step('mail'), after: [{ step: 's', when: 'FAILURE' }], undoes: false }),
     );
     const refusal = await bank.retry(id, onlyFailed).then(() => '', String);
     const [, advised = ''] = /lts job retry ([\w-]+)/.exec(refusal) ?? [];

@@ -340,7 +340,7 @@ describe('managing a schedule', () => {
       const run = await fixture.finish(instanceId);
       expect(run).toMatchObject({ state: 'SUCCEEDED', scheduledAt: 5_000, taskId: 'task' });
       const job = decodeJob(run.job ?? Buffer.alloc(0));
-      expect([job.ext_params, job.payload.toString(), job.task_id]).toEqual([{ a: '3' }, 'other', 'task']);
+      expect([job.ext_params, job.payload.toString(), job.task_id]).toEqual([{ a: '3', b: '2' }, 'other', 'task']);
       expect(await fixture.row()).toEqual({ ...before, manualRuns: 1, lastManualAt: expect.any(Number) });
     });
 
@@ -367,7 +367,7 @@ describe('managing a schedule', () => {
       const instanceId = fixture.newId();
       expect(await fixture.trigger({ instanceId })).toEqual({ instanceId, waits: false });
       await fixture.got(1);
-      expect(await fixture.trigger({ instanceId })).toEqual({ instanceId, waits: false });
+      expect(await fixture.trigger({ instanceId })).toEqual({ instanceId, waits: false, isResent: true });
       const other = await fixture.fixture.submit();
       await expect(fixture.trigger({ instanceId: other })).rejects.toMatchObject({ reason: 'INSTANCE_ID_CONFLICT' });
       await fixture.fixture.ticks(3);

@@ -75,9 +75,9 @@ it('runs a sample of an earlier period from the command and from the console', a
   await open('schedules/taxes/tax');
   await page.getByRole('button', { name: 'Run now' }).click();
   const dialog = page.getByRole('dialog');
-  await dialog.getByLabel(/^Sample/).check();
-  await dialog.getByLabel('Period of the sample').fill('2021-03');
+  await dialog.locator('[name=period]').fill('2021-03');
   await dialog.locator('[name=payload]').fill('8');
+  await dialog.getByLabel('A sample').check();
   await dialog.getByRole('button', { name: 'Run now' }).click();
   await eventually(() => runs.length === 2);
   expect(runs).toEqual(['2020 7', '2021 8']);

@@ -119,7 +119,7 @@ export const runnerPrograms: Programs = {
       const lock = jobType({ type: 'lock', node_group, replace_on_exist: true });
       const unlock = jobType({ type: 'unlock', node_group, replace_on_exist: true });
       await client.submit(lock.job({}, { task_id, delay: '1h' }));
-      await client.submit(unlock.job({}, { task_id }));
+      await client.submit(unlock.job({}, { task_id, same_type_only: false }));
     },
     effects: ['unlock'],
     deployAt: 'unlock',

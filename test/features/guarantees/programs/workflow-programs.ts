@@ -27,7 +27,9 @@ export const workflowPrograms: Programs = {
   'repair-after-a-chat-message': {
     runners: (application) => failingFirst(application, 'send', 'bill', 'chat'),
     job: {
-      workflow: { steps: [step('bill'), step('send', { after: ['bill'] }), step('chat', { on_any_failure: true })] },
+      workflow: {
+        steps: [step('bill'), step('send', { after: ['bill'] }), step('chat', { on_any_failure: true, undoes: false })],
+      },
     },
     operate: (operator) => repair(operator, 'chat'),
     effects: ['bill', 'chat', 'send'],
@@ -40,7 +42,7 @@ export const workflowPrograms: Programs = {
         steps: [
           step('dump'),
           step('upload', { after: ['dump'] }),
-          step('tidy', { after: [{ step: 'upload', when: 'ALWAYS' }] }),
+          step('tidy', { after: [{ step: 'upload', when: 'ALWAYS' }], undoes: false }),
         ],
       },
     },

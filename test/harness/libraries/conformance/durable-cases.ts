@@ -284,7 +284,7 @@ async function failForUnreadParts(stage: Stage): Promise<void> {
 
 async function acceptFailedParts(stage: Stage): Promise<void> {
   const read: Operation = { op: 'failed' };
-  const late = await Script.submit(stage, 'late', [charges('late', 'fail'), step('mail'), nap('nap'), read]);
+  const late = await Script.submit(stage, 'read-late', [charges('read-late', 'fail'), step('mail'), nap('nap'), read]);
   // No replay runs this step again, so the journal must know of the read.
   const inStep = [charges('in-step', 'fail'), step('report', { ops: [read] }), nap('nap')];
   const reported = await Script.submit(stage, 'in-step', inStep);
