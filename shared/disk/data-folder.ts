@@ -1,5 +1,6 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { isAbsolute, join, relative, resolve, sep } from 'node:path';
+import { makePrivateFolder } from './private-files.js';
 
 /**
  * Creates the data folder if it is missing. Inside the folder where the process was started, often a user's project, it
@@ -11,7 +12,7 @@ export function makeDataFolder(dataDir: string, startedIn = process.cwd()): void
     const folder = resolve(startedIn, dataDir);
     const path = relative(startedIn, folder);
     const isWithin = path !== '' && path.split(sep)[0] !== '..' && !isAbsolute(path);
-    if (mkdirSync(folder, { recursive: true }) !== undefined && isWithin)
+    if (makePrivateFolder(folder) !== undefined && isWithin)
       writeFileSync(join(folder, '.gitignore'), '# Made by lts, with all that is here: its data.\n*\n');
   } catch {
     // The code that uses the folder reports the problem.

@@ -5,6 +5,7 @@ import { noSpaceReason, recogniseFullDisk } from '../disk/why-full.js';
 import { LtsError, messageOf } from '../errors/lts-error.js';
 import type { Logger } from '../log/logger.js';
 import { sqlite } from './native-build.js';
+import { makeDatabasePrivate } from '../disk/private-files.js';
 
 /** The application id "LTSF", which identifies FailStore files among SQLite files. */
 const applicationId = 0x4c545346;
@@ -110,6 +111,7 @@ function openLocking(path: string, lockingMode: 'NORMAL' | 'EXCLUSIVE'): Databas
   const Sqlite = sqlite();
   const database = new Sqlite(path, { timeout: 1_000 });
   try {
+    makeDatabasePrivate(path);
     database.pragma(`locking_mode = ${lockingMode}`);
     setPragmas(database, path);
     const id = database.pragma('application_id', { simple: true }) as number;

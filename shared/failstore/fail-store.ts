@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { whyFull } from '../disk/why-full.js';
 import { LtsError, messageOf, toLtsError } from '../errors/lts-error.js';
@@ -12,6 +12,7 @@ import { requireLocalDisk } from './local-disk.js';
 import { type OwnerLock, requireWritable, takeOwnerLock } from './owner-lock.js';
 import { TakeOver, type TakeOverLocation, type TakeOverStep } from './take-over.js';
 import { UnopenedStore } from './unopened-store.js';
+import { makePrivateFolder } from '../disk/private-files.js';
 
 /*
  * The FailStore: a queue on the local disk for entries that could not be sent.
@@ -196,9 +197,9 @@ function tryWriteIdentity(folder: string, identity: FolderIdentity, log: Logger)
 /** Tries twice, because mkdir fails with ENOENT if a neighbour removes the emptied folder during the call. */
 function makeFolder(folder: string): void {
   try {
-    mkdirSync(folder, { recursive: true });
+    makePrivateFolder(folder);
   } catch {
-    mkdirSync(folder, { recursive: true });
+    makePrivateFolder(folder);
   }
 }
 

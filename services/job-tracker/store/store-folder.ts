@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { makeDataFolder } from '../../../shared/disk/data-folder.js';
 import { networkDiskOf } from '../../../shared/disk/network-disk.js';
@@ -7,6 +7,7 @@ import { requireNativeBuild } from '../../../shared/failstore/native-build.js';
 import { isHeld, type OwnerLock, requireWritable, takeOwnerLock } from '../../../shared/failstore/owner-lock.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
+import { makePrivateFolder } from '../../../shared/disk/private-files.js';
 
 const otherFolder = 'choose another --data-dir (trackers share one only with a ZooKeeper)';
 const drainMark = ' (draining)';
@@ -14,7 +15,7 @@ const drainMark = ' (draining)';
 export function makeFolder(dataDir: string, log: Logger): void {
   makeDataFolder(dataDir);
   try {
-    mkdirSync(dataDir, { recursive: true });
+    makePrivateFolder(dataDir);
   } catch (error) {
     requireWritable(dataDir);
     throw new LtsError(

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -48,6 +48,7 @@ it.each([
   const url = pattern.replaceAll(/\{(\w+)\}/g, (_, place: string) => places[place] ?? '');
   expect(await store(url, 'backup', '--file', join(folder, name))).toMatchObject({ code: 0, err: '' });
   expect(readFileSync(join(folder, name), 'latin1')).toMatch(/^PGDMP/);
+  expect(statSync(join(folder, name)).mode & 0o777).toBe(0o600);
 });
 
 it('a backup from standard output is restored by a role that only owns the schema, as the documentation says', async () => {

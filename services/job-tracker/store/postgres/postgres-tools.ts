@@ -1,5 +1,5 @@
 import { existsSync, renameSync, rmSync } from 'node:fs';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
+import { LtsError, messageOf } from '../../../../shared/errors/lts-error.js';
 import type { Member, RegistryKind } from '../../../../shared/registry/registry.js';
 import type { Clock } from '../../../../shared/time/clock.js';
 import { refuseHolders } from '../named-registry.js';
@@ -17,6 +17,7 @@ import { alone, migrate, migrations, presentVersions } from './migrate.js';
 import { onConnection, openStore, type Wanted } from './open.js';
 import { forgetTrackers, holders, leasedTrackers, namedRegistry, replaceRegistry } from './registry/stored-registry.js';
 import { recordRestore } from './restore.js';
+import { makePrivateFile } from '../../../../shared/disk/private-files.js';
 
 /** Maximum time of a check, a backup or a contracting migration. */
 const timeoutMs = 3_600_000;
@@ -111,6 +112,12 @@ export class PostgresTools implements StoreTools {
     if (file === '-') return dump(readAddress(this.#url), await this.#findServer(), undefined);
     if (existsSync(file)) throw new LtsError('INVALID_ARGUMENT', `${file} exists; name a new file`);
     const unfinished = `${file}.unfinished`;
+    try {
+      rmSync(unfinished, { force: true });
+      makePrivateFile(unfinished);
+    } catch (error) {
+      throw new LtsError('STORE_FAILED', `cannot write ${file}: ${messageOf(error)}`, { cause: error });
+    }
     try {
       await dump(readAddress(this.#url), await this.#findServer(), unfinished);
       renameSync(unfinished, file);

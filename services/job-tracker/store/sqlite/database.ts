@@ -1,6 +1,6 @@
 import Database from 'better-sqlite3';
 import { randomUUID } from 'node:crypto';
-import { existsSync, mkdirSync, statfsSync, statSync } from 'node:fs';
+import { existsSync, statfsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { recogniseFullDisk } from '../../../../shared/disk/why-full.js';
 import { systemClock } from '../../../../shared/time/clock.js';
@@ -10,6 +10,7 @@ import { migrate } from './migrate.js';
 import { recordUnadopted } from './restore.js';
 import { describeFailure, kindOf, reasonOfDriver } from './sqlite-errors.js';
 import { StoreFailure } from './store-failure.js';
+import { makeDatabasePrivate, makePrivateFolder } from '../../../../shared/disk/private-files.js';
 
 /** Marks a file as a store of LTS ("LTSQ"). */
 const applicationId = 0x4c545351;
@@ -49,6 +50,7 @@ export function openForWriting(wanted: Wanted, locks: LockWait): { db: Database.
     const opened = new Database(file, { timeout: busyMs });
     db = opened;
     const version = locks.run(() => refuseForeign(opened, file));
+    makeDatabasePrivate(file);
     // Only a file of `lts store backup` has a schema and no write-ahead log.
     const isBackup = version > 0 && opened.pragma('journal_mode', { simple: true }) !== 'wal';
     locks.run(() => setPragmas(opened, file));
@@ -77,7 +79,7 @@ export function openForReading(file: string): Database.Database {
 function prepareFolder(file: string): void {
   const folder = dirname(file);
   try {
-    mkdirSync(folder, { recursive: true });
+    makePrivateFolder(folder);
   } catch (error) {
     throw new StoreFailure(
       'STORE_FAILED',

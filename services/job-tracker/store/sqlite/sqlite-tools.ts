@@ -16,6 +16,7 @@ import { readRegistryFile, writeRegistryFile } from './registry-file.js';
 import { acknowledgeLosses, recordRestore } from './restore.js';
 import { describeFailure, reasonOfDriver } from './sqlite-errors.js';
 import { refuseOldHolder, storedSchema } from './stored-schema.js';
+import { makePrivateFile } from '../../../../shared/disk/private-files.js';
 
 /** Maximum number of problems that are listed. */
 const maxProblems = 20;
@@ -71,6 +72,7 @@ export class SqliteTools implements StoreTools {
         workerData: { file: unfinished },
       });
       try {
+        makePrivateFile(unfinished);
         db.prepare('VACUUM INTO ?').run(unfinished);
         sync(unfinished);
         renameSync(unfinished, file);
