@@ -405,10 +405,9 @@ export async function adoptStoreOf(
     if (registry && (await isStoreOutdated(config, systemClock).catch(() => true)))
       await guardMigration(registry, systemClock);
     // A tracker that starts from now on takes its partitions under the raised epochs.
-    const adopted = await adoptAbove(config.dataDir, (seenEpoch) =>
-      tools.adopt({ seenEpoch, paused, force, now: systemClock.now() }),
-    );
-    const before = registry && (await adoptStore(registry, storeId));
+    const now = systemClock.now();
+    const adopted = await adoptAbove(config.dataDir, (seenEpoch) => tools.adopt({ seenEpoch, paused, force, now }));
+    const before = registry && (await adoptStore(registry, storeId, now));
     return { ...adopted, storeId, before };
   };
   return (await withZooKeeper(config, log, adopt)) ?? adopt();

@@ -8,7 +8,7 @@ import { GroupMasters } from './masters/group-masters.js';
 import { Lead } from './lead/lead.js';
 import type { PartitionListener } from './lead/ownership-ports.js';
 import { SharedTimelines } from './lead/shared-timelines.js';
-import { agreeOnStore } from './lead/store-identity.js';
+import { agreeOnStore, storeName } from './lead/store-identity.js';
 import { StoreOutageLog } from './lead/store-outage-log.js';
 import { StoreReach } from './lead/store-reach.js';
 import type { TrackerPorts } from './tracker-ports.js';
@@ -17,6 +17,7 @@ import { type TrackerDeps, wireTracker } from './wire-tracker.js';
 import { EarlyErasure, erasureRoundMs } from './erase/early-erasure.js';
 import type { Unready } from '../../shared/grpc/health.js';
 import { whyUnready } from './why-unready.js';
+import { adoptedAt, adoptionEntry } from './store/adoption.js';
 
 const tickMs = 1_000;
 const askAgainMs = 2_000;
@@ -123,15 +124,17 @@ export class Tracker {
     registry.onState(() => this.#judgeMap());
     const agreed = agreeOnStore(
       registry,
-      () => ownership.identify(),
+      () => this.#storeName(),
       clock,
       log,
       () => this.#stopped,
     );
     // No partition is taken before the store's clock is known, because due times would be guessed.
     Promise.all([agreed, this.#timelines?.follow()])
-      .then(() => clock.known(this.#ports.store, () => this.#stopped))
-      .then(() => (this.#stopped ? undefined : membership.join(member.address)))
+      .then(async ([name]) => {
+        await clock.known(this.#ports.store, () => this.#stopped);
+        if (!this.#stopped) await membership.join(member.address, name);
+      })
       .then(
         () => this.#stopped || this.#register(lead),
         (error: unknown) => this.#ports.onFailed(toLtsError(error)),
@@ -139,9 +142,21 @@ export class Tracker {
     this.#startTimers();
   }
 
+  /** Returns '' while the store is away. A registry in the store is copied with it, and so needs no adoption. */
+  async #storeName(): Promise<string> {
+    const { registry, store } = this.#ports;
+    const id = await this.deps.ownership.identify();
+    if (id === '' || registry.kind !== 'zookeeper') return id;
+    return store.catalog.findEntry(adoptionEntry.kind, adoptionEntry.name).then(
+      (row) => storeName(id, adoptedAt(row)),
+      () => '',
+    );
+  }
+
   /** Only from here on does this tracker tell the others about its store, which is now known to be theirs. */
   #register(lead: Lead): void {
     this.#isAdmitted = true;
+    this.#ports.store.continuity?.timelines?.keep();
     this.#timelines?.share();
     if (this.#hasServer) this.#reach.follow();
     lead.start();

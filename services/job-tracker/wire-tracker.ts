@@ -277,7 +277,6 @@ function wireFoundation(ports: TrackerPorts, life: TrackerLife, wired: Wired): F
   const storeId = (): string => ownership.storeId;
   const rewinds = new RewindWatch({ ...base, incarnation, storeId, onRewind: () => life.rewound() });
   const membership = new Membership(ports, {
-    storeId,
     hasWorkers: () => [...wired().directory.all()].some(({ session, polls }) => session !== undefined || polls),
     onChange: () => life.membersChanged(),
   });

@@ -6,7 +6,7 @@ import { firstSeedWithWrongTrackers } from './settings.js';
 import type { SimTracker } from './sim-tracker.js';
 import { simulate } from './simulate.js';
 import { cutOffStore } from './store-faults.js';
-import { copyOfStore, mistypedAddress, startWrongTracker } from './wrong-trackers.js';
+import { adoptOwnStore, copyOfStore, mistypedAddress, startWrongTracker } from './wrong-trackers.js';
 
 const holders = ({ world }: AlertFixture): string[] => world.db.tables.owners.map(({ nodeId }) => nodeId);
 const epochs = ({ world }: AlertFixture): number[] => world.db.tables.owners.map(({ epoch }) => epoch);
@@ -19,7 +19,7 @@ function block({ world }: AlertFixture, nodeId: string, hosts: readonly string[]
 }
 
 it('keeps its promises while wrong trackers come and go', async () => {
-  for (let seed = firstSeedWithWrongTrackers; seed < firstSeedWithWrongTrackers + sized(1, 10); seed++)
+  for (let seed = firstSeedWithWrongTrackers; seed < firstSeedWithWrongTrackers + sized(2, 10); seed++)
     expect((await simulate(seed)).violations, `npm run simulate -- --seed ${seed} --verbose`).toEqual([]);
 });
 
@@ -53,7 +53,8 @@ describe('a tracker on a copy of the store', () => {
   it('passes as a replica while the owners lack that database, and ends when they have theirs back', async () => {
     const cluster = await AlertFixture.start();
     const db = copyOfStore(cluster.world);
-    const timelines = { reached: () => ({ origin: 'one', number: 1, database: 'lts' }), learn: () => undefined };
+    const reached = { origin: 'one', number: 1, database: 'lts' };
+    const timelines = { reached: () => reached, learn: () => undefined, keep: () => undefined };
     const heals = cluster.world.runningTrackers.map(cutOffStore);
     const stranger = startWrongTracker(cluster.world, { db });
     for (const { parts } of [stranger, ...cluster.world.runningTrackers])
@@ -64,6 +65,19 @@ describe('a tracker on a copy of the store', () => {
     await cluster.pass(minute);
     expect(stranger.failure?.reason).toBe('STORE_FOREIGN');
     expect(holders(cluster)).not.toContain('');
+  });
+
+  it('is refused after an adoption of the store, even if it starts first', async () => {
+    const cluster = await AlertFixture.start();
+    const { world } = cluster;
+    const db = copyOfStore(world);
+    for (const site of world.trackers) cluster.kill(site, 2 * minute);
+    await cluster.pass(minute);
+    await cluster.answer(adoptOwnStore(world));
+    const stranger = startWrongTracker(world, { db });
+    await cluster.pass(2 * minute);
+    expect(stranger.failure?.reason).toBe('STORE_FOREIGN');
+    expect(new Set(holders(cluster))).toEqual(new Set(['tracker-1', 'tracker-2', 'tracker-3']));
   });
 
   it('passes by the id while the owners are not registered, and ends when they are back', async () => {

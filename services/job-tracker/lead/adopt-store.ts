@@ -7,7 +7,7 @@ import type { Clock } from '../../../shared/time/clock.js';
 import { isOlder } from '../../../shared/older-releases.js';
 import { oldestTracker, refuseOldTrackers } from '../store/oldest-tracker.js';
 import type { AdoptedStore } from '../store/store-tools.js';
-import { adoptionDocument, storeDocument, storeNamedBy } from './store-identity.js';
+import { adoptionDocument, partsOf, storeDocument, storeName, storeNamedBy } from './store-identity.js';
 import { newId } from '../../../shared/ids.js';
 
 const answerTimeoutMs = 10_000;
@@ -39,15 +39,14 @@ export function refuseTrackers(trackers: readonly Member[]): void {
 /**
  * Makes this store the cluster's, so that trackers compare theirs with it. Returns the id of the previous one, if any.
  */
-export async function adoptStore(registry: Registry, storeId: string): Promise<string | undefined> {
+export async function adoptStore(registry: Registry, storeId: string, at: number): Promise<string | undefined> {
   // Trackers that still run on the former store must not defend it.
   const adoption = registry.document(adoptionDocument);
   await adoption.write(Buffer.from(newId()), (await adoption.read())?.version ?? 'create');
   const document = registry.document(storeDocument);
   const known = await document.read();
-  const before = known === null ? undefined : storeNamedBy(known.data);
-  if (before !== storeId) await document.write(Buffer.from(storeId), known?.version ?? 'create');
-  return before;
+  await document.write(Buffer.from(storeName(storeId, at)), known?.version ?? 'create');
+  return known === null ? undefined : partsOf(storeNamedBy(known.data)).id;
 }
 
 /**

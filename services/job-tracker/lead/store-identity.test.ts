@@ -18,7 +18,7 @@ describe('agreeOnStore', () => {
   ): Promise<void> => {
     const agreed = agreeOnStore(registry, typeof id === 'string' ? () => Promise.resolve(id) : id, clock, silentLogger);
     void clock.advance(10_000);
-    return agreed;
+    return agreed.then(() => undefined);
   };
 
   it('accepts all trackers of one store, whose id the first one writes', async () => {

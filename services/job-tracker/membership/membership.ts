@@ -22,7 +22,6 @@ export interface MembershipPorts extends Pick<StoreProofDeps, 'incarnation' | 'o
 
 /** The callbacks by which the checks reach the rest of the tracker. */
 export interface MembershipDeps {
-  storeId(): string;
   hasWorkers(): boolean;
   /** Called when the `unreached` state of a tracker has changed. */
   onChange(): void;
@@ -74,13 +73,13 @@ export class Membership {
   }
 
   /** Resolves when this tracker may register. Its store must be open. A failed proof goes to `onFailed` of the ports. */
-  join(address: string): Promise<void> {
+  join(address: string, storeName: string): Promise<void> {
     if (this.#proof === undefined && this.#probes === undefined) return Promise.resolve();
     this.#state = 'joining';
     this.#board.follow(address, () => this.#check());
     this.#postDatabase();
     if (this.#proof !== undefined) this.#witnesses.follow(() => this.#check());
-    this.#witness?.follow();
+    this.#witness?.follow(storeName);
     this.#proof?.begin();
     return this.#joined.promise;
   }
@@ -121,7 +120,7 @@ export class Membership {
   #postDatabase(): void {
     const reached = this.#ports.store.continuity?.timelines?.reached();
     if (reached === undefined) return;
-    this.#board.update({ database: `${reached.origin} ${reached.database}`.slice(0, 200), timeline: reached.number });
+    this.#board.update({ database: `${reached.origin} ${reached.database}`.slice(0, 200) });
   }
 
   #check(): void {

@@ -30,7 +30,7 @@ const quietTicks = 5;
  * Proves that this tracker works on the cluster's store. Copies share the id of a store, so the id cannot prove it.
  *
  * The tracker puts a random challenge on the board. Each witness writes it into its own store and then says so on the
- * board. The tracker passes when it finds one answer in its store. Without a witness it passes by the id alone.
+ * board. The tracker passes when it finds one answer in its store. Without a witness it passes by the name of its store alone.
  *
  * A witness may only have been away, as after the registry has lost its data. So a tracker that has passed still checks
  * the answer of each witness that was started before it. Only missing answers end a tracker, never a silent witness.
@@ -85,14 +85,11 @@ export class StoreProof {
     const challenge = board.rowOf(incarnation)?.challenge;
     if (this.#isReading || challenge === undefined || !board.isCurrent || witnesses.adoption === undefined) return;
     const open = this.#unchecked();
-    const answering = open.filter(
-      (witness) => board.rowOf(witness.incarnation)?.answered?.includes(challenge) && !this.#isOnFormerPrimary(witness),
-    );
+    const answering = open.filter((witness) => board.rowOf(witness.incarnation)?.answered?.includes(challenge));
     if (answering.length > 0) this.#read(this.#checkAnswers(challenge, answering));
     else if (this.#isPassed) return;
     else if (open.length === 0) this.#read(this.#passWithoutWitness());
-    else if (open.every((witness) => this.#hasLostSameDatabase(witness) || this.#isOnFormerPrimary(witness)))
-      this.#pass([]);
+    else if (open.every((witness) => this.#hasLostSameDatabase(witness))) this.#pass([]);
   }
 
   #read(reading: Promise<boolean>): void {
@@ -152,13 +149,6 @@ export class StoreProof {
     return storeFault !== undefined && database !== undefined && database === board.rowOf(own)?.database;
   }
 
-  /** This tracker has reached a promoted replica of the witness's database. The highest timeline wins. */
-  #isOnFormerPrimary({ incarnation }: Member): boolean {
-    const { board } = this.#deps;
-    const [own, other] = [board.rowOf(this.#deps.incarnation), board.rowOf(incarnation)];
-    return own?.database === other?.database && (other?.timeline ?? Infinity) < (own?.timeline ?? 0);
-  }
-
   #pass(sharing: readonly Member[]): void {
     for (const { incarnation } of sharing) this.#sharing.add(incarnation);
     if (this.#isPassed) return;
@@ -171,6 +161,6 @@ export class StoreProof {
 function foreignStore({ nodeId, address }: Member): LtsError {
   return new LtsError(
     'STORE_FOREIGN',
-    `this tracker does not see what tracker ${nodeId} at ${address} has just written, so one of the two works on a copy of the cluster's store, or on another one; give both the same --data-dir or --postgres-url, and run a copy only with a ZooKeeper of its own`,
+    `this tracker does not see what tracker ${nodeId} at ${address} has just written, so one of the two works on a copy of the cluster's store, or on another one; give both the same --data-dir or --postgres-url, and run a copy only with a ZooKeeper of its own. After a failover, stop the former primary, or give it up with lts store adopt --force`,
   );
 }

@@ -11,7 +11,6 @@ export interface StoreWitnessDeps {
   witnesses: Witnesses;
   registry: Registry;
   catalog: CatalogStore;
-  storeId(): string;
   clock: Clock;
 }
 
@@ -20,12 +19,13 @@ const keptAnswers = 500;
 
 /**
  * The part of a registered tracker in the proofs of the others (`store-proof.ts`). It answers the challenges of the
- * trackers that join or were started after it. The oldest witness also keeps the id of the store in the registry, which
- * may have lost it and then have got the id of a stranger.
+ * trackers that join or were started after it. The oldest witness also keeps the name of the store in the registry,
+ * which may have lost it and then have got that of a stranger.
  */
 export class StoreWitness {
   readonly #deps: StoreWitnessDeps;
   #named: DocumentValue | null | undefined;
+  #storeName = '';
   #isAnswering = false;
   #isNaming = false;
 
@@ -33,7 +33,8 @@ export class StoreWitness {
     this.#deps = deps;
   }
 
-  follow(): void {
+  follow(storeName: string): void {
+    this.#storeName = storeName;
     this.#deps.registry.document(storeDocument).watch((value) => {
       this.#named = value;
       this.check();
@@ -79,14 +80,13 @@ export class StoreWitness {
 
   async #nameStore(): Promise<void> {
     const { registry, witnesses, incarnation: own } = this.#deps;
-    const [named, storeId] = [this.#named, Buffer.from(this.#deps.storeId())];
-    if (named === undefined || (named !== null && storeId.equals(named.data))) return;
+    const [named, name] = [this.#named, Buffer.from(this.#storeName)];
+    if (named === undefined || (named !== null && name.equals(named.data))) return;
     if (witnesses.others.some(({ incarnation }) => incarnation < own)) return;
     this.#isNaming = true;
     try {
       await witnesses.refresh();
-      if (!witnesses.isOverruled(own))
-        await registry.document(storeDocument).write(storeId, named?.version ?? 'create');
+      if (!witnesses.isOverruled(own)) await registry.document(storeDocument).write(name, named?.version ?? 'create');
     } catch {
       // The next tick tries again.
     } finally {

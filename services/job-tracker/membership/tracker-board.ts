@@ -24,8 +24,6 @@ const rowSchema = z.looseObject({
   storeFault: fault.optional(),
   /** The PostgreSQL installation and database that it has reached last. */
   database: z.string().max(200).optional(),
-  /** The timeline of that database, which grows with each promotion of a replica. */
-  timeline: z.number().optional(),
   /** The last adoption of a store before it joined. */
   adoption: id.optional(),
   /** The value that it asks the others to write into their store. */

@@ -74,6 +74,8 @@ export interface Timelines {
   reached(): (Timeline & { database: string }) | undefined;
   /** Refuses servers below this timeline from now on, also those that are connected. */
   learn(timeline: Timeline): void;
+  /** Records the reached timeline and later ones in the data folder. Called once the store is known to be the cluster's. */
+  keep(): void;
 }
 
 /**

@@ -8,11 +8,12 @@ import { ClusterWatcher } from '../../../shared/discovery/cluster-watcher.js';
 import { silentLogger } from '../../../shared/log/logger.js';
 import { eventually } from '../../kit/eventually.js';
 import { lts } from '../../kit/lts.js';
-import { postgresPrograms } from '../../kit/postgres.js';
+import { type Postgres, postgresPrograms } from '../../kit/postgres.js';
 import { TcpProxy } from '../../kit/tcp-proxy.js';
 import { Cluster, type ClusterOptions, type Tracker } from '../../harness/cluster/cluster.js';
 import { conclude } from '../../harness/cluster/conclude.js';
 import { Load } from '../../harness/cluster/load.js';
+import { ReplicaPair, runSql } from '../../kit/replica-pair.js';
 
 const groups = ['g1', 'g2', 'g3', 'g4', 'g5', 'g6'];
 /** The first byte of a TLS handshake. */
@@ -84,6 +85,40 @@ describe('the proof of the store', () => {
     await cluster.evenly();
     await allGroupsWork(load, 'at-the-end');
     expect(await conclude(cluster, load)).toEqual([]);
+  });
+
+  it('refuses a promoted copy while a tracker commits on the original, and keeps no record of it', async () => {
+    let pair: ReplicaPair | undefined;
+    const storeUrl: ClusterOptions['storeUrl'] = async ({ url }, name) =>
+      name === 'trial' ? (pair?.standby.url ?? '') : url;
+    const { cluster, load } = await start({ storeUrl });
+    const replicas = (pair = await ReplicaPair.start(cluster.postgres as Postgres));
+    onTestFinished(() => replicas.stop());
+    await replicas.lag();
+    await runSql(replicas.standby.url, 'SELECT pg_promote(true, 180)');
+    expect(await refusalOf(cluster, 'trial')).toMatch(/STORE_FOREIGN.*adopt --force/);
+
+    await cluster.join('b');
+    await cluster.evenly();
+    await allGroupsWork(load, 'on-the-original');
+    expect(await conclude(cluster, load)).toEqual([]);
+  });
+
+  it('refuses the former store after an adoption, even if its tracker starts first', async () => {
+    const storeUrl: ClusterOptions['storeUrl'] = async ({ url }, name) =>
+      name === 'restored' ? url.replace(/postgres$/, name) : url;
+    const cluster = await Cluster.start({ store: 'postgres', zookeeper: true, partitions: 4, storeUrl });
+    onTestFinished(() => cluster.stop());
+    const url = cluster.postgres?.url ?? '';
+    const restored = url.replace(/postgres$/, 'restored');
+    await cluster.tracker('a').process.stop();
+    await runSql(url.replace(/postgres$/, 'template1'), 'CREATE DATABASE restored TEMPLATE postgres');
+    const settings = ['--store', 'postgres', '--postgres-url', restored, '--zookeeper', cluster.registry ?? ''];
+    expect((await lts(['store', 'adopt', ...settings, '--data-dir', cluster.folder])).code).toBe(0);
+
+    expect(await refusalOf(cluster, 'forgotten')).toMatch(/STORE_FOREIGN.*adopted at/);
+    const { admin } = await cluster.join('restored');
+    await eventually(async () => (await admin.cluster()).owned.length === 4, { what: 'it owns all partitions' });
   });
 });
 

@@ -233,7 +233,7 @@ describe('a replica that lags is promoted', () => {
   );
 
   it.runIf(isLongRun)(
-    'a tracker leaves the primary when another tracker, which alone reaches the replica, sees it promoted',
+    'a promoted replica takes over from a primary that still accepts writes once it is adopted by force',
     async () => {
       let pair: ReplicaPair | undefined;
       const storeUrl = (primary: Postgres): Promise<string> => Promise.resolve(pair?.standby.url ?? primary.url);
@@ -243,6 +243,8 @@ describe('a replica that lags is promoted', () => {
       onTestFinished(() => replicas.stop());
       await replicas.lag();
       await runSql(replicas.standby.url, 'SELECT pg_promote(true, 180)');
+      const store = ['--store', 'postgres', '--postgres-url', replicas.standby.url, '--data-dir', dataOf(scene)];
+      expect((await lts(['store', 'adopt', '--force', ...store, '--zookeeper', cluster.registry ?? ''])).code).toBe(0);
       await cluster.join('b');
       const { admin } = cluster.tracker('a');
       await eventually(async () => (await admin.cluster()).store_message.includes('former primary'), { everyMs: 200 });

@@ -7,6 +7,7 @@ import type { RunStatement } from './connections/ordered-calls.js';
 import { adoptText } from './connections/promotion-note.js';
 import { sqlCodes } from './sql-codes.js';
 import { acceptRewind } from './write-marks.js';
+import { adoptionBody } from '../adoption.js';
 
 const { WAITING, READY, EXECUTING } = sqlCodes;
 
@@ -30,7 +31,7 @@ export async function recordRestore(query: RunStatement, options: AdoptOptions):
   const epoch = Math.max(facts.epoch, seenEpoch) + epochSteps.restore;
   const record = afterRewind(before, { noticedAt: now, lastCommitAt: facts.lastCommitAt, epoch, loss: 'certain' });
   if (!(await acceptRewind(query, record, epoch))) return recordRestore(query, options);
-  await query(adoptText, [now]);
+  await query(adoptText, [now, adoptionBody(now)]);
   await query('DELETE FROM lts.catalog WHERE kind = $1', [authorityEntry.kind]);
   const { rows } = await query<{ name: string }>(`SELECT name FROM lts.node_group WHERE ${isPausedSql}`);
   const groups = paused ? (await query<{ name: string }>(`UPDATE lts.node_group ${pauseAllSql}`)).rows : [];

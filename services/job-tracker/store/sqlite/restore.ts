@@ -12,6 +12,7 @@ import {
 } from '../rewinds.js';
 import type { AdoptedStore, AdoptOptions } from '../store-tools.js';
 import { catalogReads, catalogWrites } from './catalog.js';
+import { adoptionBody, adoptionEntry } from '../adoption.js';
 
 /** Commits store no time of their own, so this finds the newest time that any has written. */
 const factsSql = `SELECT (SELECT max(epoch) FROM ownership) AS epoch,
@@ -22,7 +23,7 @@ const factsSql = `SELECT (SELECT max(epoch) FROM ownership) AS epoch,
     UNION ALL SELECT max(ended_at) FROM attempt
     UNION ALL SELECT max(ended_at) FROM ended
     UNION ALL SELECT max(updated_at) FROM schedule
-    UNION ALL SELECT max(changed_at) FROM catalog WHERE kind <> '${rewindEntry.kind}')) AS lastCommitAt,
+    UNION ALL SELECT max(changed_at) FROM catalog WHERE kind NOT IN ('${rewindEntry.kind}', '${adoptionEntry.kind}'))) AS lastCommitAt,
   (SELECT count(*) FROM executing) AS executing,
   (SELECT count(*) FROM ready) + (SELECT count(*) FROM waiting WHERE due_at <= @now OR due_at >= ${heldUntil}) AS dueRuns,
   (SELECT count(*) FROM schedule WHERE next_at <= @now) AS dueSchedules`;
@@ -36,6 +37,8 @@ type Facts = Omit<AdoptedStore, 'pausedGroups' | 'pausedBefore'>;
 /** Records that the file is a restored one. Runs inside a transaction. */
 export function recordRestore(db: Database, { seenEpoch, paused, now }: AdoptOptions): AdoptedStore {
   const facts = record(db, now, 'certain', (epoch) => Math.max(epoch, seenEpoch) + epochSteps.restore);
+  const revision = (catalogReads.findEntry(db, adoptionEntry.kind, adoptionEntry.name)?.revision ?? 0) + 1;
+  catalogWrites.putEntry(db, { ...adoptionEntry, revision, changedAt: now, body: adoptionBody(now) }, null);
   const pausedBefore = db.prepare<[], string>(`SELECT name FROM node_group WHERE ${isPausedSql}`).pluck().all();
   const pausedGroups = paused ? db.prepare<[], string>(`UPDATE node_group ${pauseAllSql}`).pluck().all() : [];
   return { ...facts, pausedBefore, pausedGroups };

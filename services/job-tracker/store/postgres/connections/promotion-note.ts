@@ -18,7 +18,7 @@ export const readNoteText = `SELECT name AS value FROM lts.catalog WHERE kind = 
 
 /** Deletes the notes, and stores the time of the adoption, which ends the other records. See timelines.ts. */
 export const adoptText = `WITH notes AS (DELETE FROM lts.catalog WHERE kind = '${kind}')
-  INSERT INTO lts.catalog AS c (kind, name, revision, changed_at, body) VALUES ('adoption', 'store', 1, $1, '{}')
-  ON CONFLICT (kind, name) DO UPDATE SET changed_at = greatest(excluded.changed_at, c.changed_at + 1)`;
+  INSERT INTO lts.catalog AS c (kind, name, revision, changed_at, body) VALUES ('adoption', 'store', 1, $1, $2)
+  ON CONFLICT (kind, name) DO UPDATE SET changed_at = greatest(excluded.changed_at, c.changed_at + 1), body = $2`;
 
 export const readAdoptionText = `SELECT changed_at::text AS value FROM lts.catalog WHERE kind = 'adoption'`;

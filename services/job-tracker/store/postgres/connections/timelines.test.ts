@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { isFormer, keepTimelines, loadTimelines, noteTimeline } from './timelines.js';
+import { isFormer, keepTimelines, loadTimelines, noteTimeline, timelinesOf } from './timelines.js';
 
 it.each<[string, string, string, boolean]>([
   ['an installation applies to other hosts', '7', 'c:1/lts', true],
@@ -13,6 +13,7 @@ it.each<[string, string, string, boolean]>([
   onTestFinished(() => rmSync(dataDir, { recursive: true }));
   keepTimelines('a:1,b:1/lts', dataDir);
   noteTimeline({ server: 'a:1,b:1/lts', installation, store: 's', adoptedAt: 0, number: 2, isNoted: false });
+  timelinesOf('a:1,b:1/lts').keep();
   const older = { server, installation, store: 's', adoptedAt: 0, number: 1, isNoted: false };
   expect(isFormer(older), 'without that data folder').toBe(false);
   loadTimelines(server, dataDir);

@@ -33,6 +33,12 @@ const reached = new Map<string, ServerTimeline & Timeline & { database: string }
 /** The data folder of each tracker's store, by the name of its server. */
 const folders = new Map<string, string>();
 
+/** The line for the data folder about each tracker's last promotion, by the name of its server. */
+const lines = new Map<string, string>();
+
+/** The servers whose trackers have joined their cluster. One that is refused on a promoted copy leaves no record. */
+const joined = new Set<string>();
+
 function learn(server: string, { origin, number }: Timeline): void {
   const known = promotions.get(server) ?? [];
   if (!known.some((each) => each.origin === origin && each.number >= number))
@@ -72,7 +78,7 @@ export function loadTimelines(server: string, dataDir: string): void {
   }
 }
 
-/** Loads the recorded timelines, and records later ones. Only for trackers. */
+/** Loads the recorded timelines, and names the folder for later ones. Only for trackers. */
 export function keepTimelines(server: string, dataDir: string): void {
   folders.set(server, dataDir);
   loadTimelines(server, dataDir);
@@ -84,7 +90,14 @@ export function forgetTimelines(server: string): void {
 }
 
 export function timelinesOf(server: string): Timelines {
-  return { reached: () => reached.get(server), learn: (timeline) => learn(server, timeline) };
+  return {
+    reached: () => reached.get(server),
+    learn: (timeline) => learn(server, timeline),
+    keep: () => {
+      joined.add(server);
+      writeLine(server);
+    },
+  };
 }
 
 /** Records the timeline of a new connection. */
@@ -99,8 +112,13 @@ export function noteTimeline(timeline: ServerTimeline): void {
   if (dataDir === undefined || store === '') return;
   const database = server.slice(server.lastIndexOf('/') + 1);
   if (installation !== '') reached.set(server, { ...timeline, origin, database });
-  const line = `${number} ${server} ${origin}`;
-  if (number === 1 || linesIn(dataDir).includes(line)) return;
+  if (number > 1) lines.set(server, `${number} ${server} ${origin}`);
+  if (joined.has(server)) writeLine(server);
+}
+
+function writeLine(server: string): void {
+  const [line, dataDir] = [lines.get(server), folders.get(server)];
+  if (line === undefined || dataDir === undefined || linesIn(dataDir).includes(line)) return;
   makeDataFolder(dataDir);
   try {
     appendFileSync(fileIn(dataDir), `${line}\n`, { flush: true });
