@@ -92,7 +92,7 @@ export const jobTrackerSettings = defineSettings(
         word: 'url',
       }),
       description:
-        'Address of the PostgreSQL store. The connection is plain text unless you add ?sslmode=verify-full (TLS, and the certificate of the server is checked; add &sslrootcert=file for a CA of your own) or ?sslmode=no-verify (TLS without that check).',
+        'Address of the PostgreSQL store. It uses TLS if the server offers it. ?sslmode=verify-full requires TLS and checks the certificate of the server; add &sslrootcert=file for a CA of your own.',
     },
     postgresPasswordFile: {
       schema: path('file'),

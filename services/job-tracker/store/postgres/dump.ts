@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { trustedCertificates } from '../../../../shared/config/trusted-certificates.js';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { PostgresAddress } from './connections/address.js';
+import type { PostgresAddress } from '../../../../shared/postgres/address.js';
 import type { Target } from './connections/connection.js';
 import { withPassword } from './connections/password-file.js';
 

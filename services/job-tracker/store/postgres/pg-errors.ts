@@ -1,5 +1,6 @@
 import { LtsError, messageOf } from '../../../../shared/errors/lts-error.js';
 import type { Reason } from '../../../../shared/errors/reasons.js';
+import { InvalidAddress } from '../../../../shared/postgres/address.js';
 
 /** Kinds of failures of the server and the network. */
 export type PgFailureKind =
@@ -137,6 +138,8 @@ const panicStates = /^(53|58|XX|42501|42809)/;
  */
 export function failureOf(server: string, error: unknown, sent: boolean): PgFailure {
   if (error instanceof PgFailure) return error;
+  if (error instanceof InvalidAddress)
+    return new PgFailure(error.reason, error.message, { rolledBack: true, kind: 'denied' });
   const hintForAddress = hintOfAddress(error);
   if (hintForAddress !== undefined)
     return new PgFailure('CONFIG_INVALID', `store ${server}: ${messageOf(error)}; ${hintForAddress}`, {

@@ -7,7 +7,7 @@ import type { StoreIdentity } from '../queue-store.js';
 import { acknowledgeLosses, type Loss } from '../rewinds.js';
 import type { AdoptedStore, AdoptOptions, StoreReport, StoreTools } from '../store-tools.js';
 import { PostgresCatalog } from './catalog.js';
-import { readAddress } from './connections/address.js';
+import { readAddress } from '../../../../shared/postgres/address.js';
 import type { Connection, ConnectionOptions, Target } from './connections/connection.js';
 import type { RunStatement } from './connections/ordered-calls.js';
 import { isFormer } from './connections/timelines.js';

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import pg from 'pg';
 import { expect, it } from 'vitest';
-import { driverAddress, readAddress } from './address.js';
+import { driverAddress, readAddress } from '../../../../../shared/postgres/address.js';
 import { serverName } from './connection.js';
 import { connectionInfo } from '../dump.js';
 

@@ -3,7 +3,14 @@ import pg from 'pg';
 import { messageOf } from '../../../../../shared/errors/lts-error.js';
 import type { Clock } from '../../../../../shared/time/clock.js';
 import { withDeadline } from '../../../../../shared/time/deadline.js';
-import { driverAddress, invalidAddress, type PostgresAddress, type PostgresHost, readAddress } from './address.js';
+import {
+  driverAddress,
+  InvalidAddress,
+  type PostgresAddress,
+  type PostgresHost,
+  readAddress,
+} from '../../../../../shared/postgres/address.js';
+import { withOfferedTls } from '../../../../../shared/postgres/offered-tls.js';
 import { choosePrimary } from './choose-primary.js';
 import { readAdoptionText, readNoteText, writeNoteText } from './promotion-note.js';
 import { isFormer, noteTimeline, type ServerTimeline, successorOf } from './timelines.js';
@@ -73,11 +80,17 @@ export class Connection {
   #why: unknown;
   #isLost = false;
 
-  private constructor(options: ConnectionOptions, host: PostgresHost, clock: Clock, checks: boolean) {
+  private constructor(
+    options: ConnectionOptions,
+    address: PostgresAddress,
+    host: PostgresHost,
+    clock: Clock,
+    checks: boolean,
+  ) {
     this.#clock = clock;
     this.#acceptsFormer = options.acceptsFormer ?? false;
     this.#server = serverName(options.url);
-    this.#client = makeClient(options, withPassword(readAddress(options.url)), host, this.#socket, checks);
+    this.#client = makeClient(options, withPassword(address), host, this.#socket, checks);
     this.#client.on('error', (error) => this.#end(error));
     this.#client.on('end', () => this.#end(undefined));
     this.#client.on('notice', (notice) => this.#onNotice(notice));
@@ -88,25 +101,29 @@ export class Connection {
    * the error of the server, the network or the check.
    */
   static async make(options: ConnectionOptions, clock: Clock, check?: Check): Promise<Connection> {
-    const { hosts } = readAddress(options.url);
+    const address = readAddress(options.url);
+    const { hosts } = address;
     const connect = (host: PostgresHost): Promise<Connection> =>
-      Connection.#connect(options, host, clock, async (made) => {
-        await (check ?? (hosts.length > 1 ? requireWritable : undefined))?.(made);
-        made.timeline = await timelineOf(made, made.#server);
-        if (made.timeline !== undefined) noteTimeline(made.timeline);
-      });
+      withOfferedTls(address, host, (chosen) =>
+        Connection.#connect(options, chosen, host, clock, async (made) => {
+          await (check ?? (hosts.length > 1 ? requireWritable : undefined))?.(made);
+          made.timeline = await timelineOf(made, made.#server);
+          if (made.timeline !== undefined) noteTimeline(made.timeline);
+        }),
+      );
     return choosePrimary(serverName(options.url), hosts.map(connect), clock, options.acceptsFormer);
   }
 
   static async #connect(
     options: ConnectionOptions,
+    address: PostgresAddress,
     host: PostgresHost,
     clock: Clock,
     check?: Check,
   ): Promise<Connection> {
     const pooled = options.pooled || knownPoolers.has(serverName(options.url));
     const checks = !serversWithoutCheck.has(serverName(options.url));
-    const connection = new Connection({ ...options, pooled }, host, clock, checks);
+    const connection = new Connection({ ...options, pooled }, address, host, clock, checks);
     const timer = clock.after(
       connectTimeoutMs,
       () => connection.destroy(new Error(`no connection within ${connectTimeoutMs} ms`)),
@@ -124,7 +141,7 @@ export class Connection {
       if (!pooled && refusesOptions(error)) knownPoolers.add(connection.#server);
       else if (checks && refusesConnectionCheck(error)) serversWithoutCheck.add(connection.#server);
       else throw connection.#why ?? error;
-      return await Connection.#connect(options, host, clock, check);
+      return await Connection.#connect(options, address, host, clock, check);
     } finally {
       timer.cancel();
     }
@@ -293,7 +310,7 @@ function makeClient(
     return new pg.Client(config);
   } catch (error) {
     const isFile = (error as { syscall?: unknown }).syscall !== undefined;
-    throw invalidAddress(`: ${messageOf(error)}${isFile ? '; correct sslrootcert, sslcert or sslkey' : ''}`);
+    throw new InvalidAddress(`: ${messageOf(error)}${isFile ? '; correct sslrootcert, sslcert or sslkey' : ''}`);
   }
 }
 

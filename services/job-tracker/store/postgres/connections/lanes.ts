@@ -1,6 +1,6 @@
 import type pg from 'pg';
 import type { Clock } from '../../../../../shared/time/clock.js';
-import { readAddress } from './address.js';
+import { readAddress } from '../../../../../shared/postgres/address.js';
 import { OnlyFormerPrimary } from './choose-primary.js';
 import { Connection, knownPoolers, requireWritable } from './connection.js';
 import { Lane, type LaneOptions } from './lane.js';

@@ -1,5 +1,5 @@
-import { quoted } from '../../../../../shared/errors/quoted.js';
-import { PgFailure } from '../pg-errors.js';
+import { LtsError } from '../errors/lts-error.js';
+import { quoted } from '../errors/quoted.js';
 
 /** A server of an address. An empty value stands for the default of the driver. */
 export interface PostgresHost {
@@ -25,17 +25,23 @@ const sslModes = ['disable', 'no-verify', 'prefer', 'require', 'verify-ca', 'ver
 const sessionKinds = ['any', 'read-write', 'primary', 'prefer-standby'];
 const form = /^postgres(?:ql)?:\/\/(?:([^:/?#]*)(?::([^/?#]*))?@)?([^@/?#]*)(?:\/([^?#]*))?(?:\?([^#]*))?(?:#.*)?$/s;
 
-/** Makes the refusal of an address. It never shows the address, which may have a password. */
-export function invalidAddress(problem: string): PgFailure {
-  return new PgFailure('CONFIG_INVALID', `postgresUrl${problem}`, { rolledBack: true, kind: 'denied' });
+/** The refusal of an address. It never shows the address, which may have a password. */
+export class InvalidAddress extends LtsError {
+  /** The message without the name of the setting. It begins with a space or a colon. */
+  readonly problem: string;
+
+  constructor(problem: string) {
+    super('CONFIG_INVALID', `postgresUrl${problem}`);
+    this.problem = problem;
+  }
 }
 
-const malformed = (): PgFailure =>
-  invalidAddress(' is not postgres://user:password@host:port/database; write / ? # in a password as %2F %3F %23');
+const malformed = (): InvalidAddress =>
+  new InvalidAddress(' is not postgres://user:password@host:port/database; write / ? # in a password as %2F %3F %23');
 
 /** Reads postgres://user:password@host:port,host:port/database?name=value&…. Throws CONFIG_INVALID. */
 export function readAddress(url: string): PostgresAddress {
-  if (url.length > maxLength) throw invalidAddress(` has more than ${maxLength} characters`);
+  if (url.length > maxLength) throw new InvalidAddress(` has more than ${maxLength} characters`);
   const match = form.exec(url);
   if (match === null || /\p{Surrogate}/u.test(url)) throw malformed();
   const [, user = '', password = '', hostList = '', path = '', query = ''] = match;
@@ -44,7 +50,7 @@ export function readAddress(url: string): PostgresAddress {
     if (value !== '' && !parameters.has(name)) parameters.set(name, decoded(value));
   const address = { hosts: readHosts(hostList, parameters), database: decoded(path, decodeURI), parameters };
   const texts = [address.database, ...parameters.values(), ...address.hosts.map(({ host }) => host)];
-  if (texts.some((text) => text.includes('\0'))) throw invalidAddress(' has the character NUL (%00)');
+  if (texts.some((text) => text.includes('\0'))) throw new InvalidAddress(' has the character NUL (%00)');
   // Without a file, the driver trusts the authorities of Node.js.
   if (parameters.get('sslrootcert') === 'system') {
     parameters.delete('sslrootcert');
@@ -61,7 +67,7 @@ function decoded(text: string, decode = decodeURIComponent): string {
   try {
     return decode(/%(?![\da-f]{2})/i.test(text) ? text.replaceAll(/%(?!\d\d)/g, '%25') : text);
   } catch {
-    throw invalidAddress(' has an escape that is no UTF-8; write % as %25');
+    throw new InvalidAddress(' has an escape that is no UTF-8; write % as %25');
   }
 }
 
@@ -76,18 +82,20 @@ function readHosts(list: string, parameters: Map<string, string>): PostgresHost[
     (name) => parameters.get(name)?.split(',') ?? listed.map((each) => each[name]),
   ) as [string[], string[]];
   for (const name of ['host', 'port']) parameters.delete(name);
-  if (names.length > maxHosts) throw invalidAddress(` has more than ${maxHosts} hosts`);
+  if (names.length > maxHosts) throw new InvalidAddress(` has more than ${maxHosts} hosts`);
   if (ports.length > 1 && ports.length !== names.length)
-    throw invalidAddress(` has ${names.length} hosts and ${ports.length} ports; give one port, or one for each host`);
+    throw new InvalidAddress(
+      ` has ${names.length} hosts and ${ports.length} ports; give one port, or one for each host`,
+    );
   if (ports.some((port) => port !== '' && !(/^\d+$/.test(port) && Number(port) >= 1 && Number(port) <= 65_535)))
-    throw invalidAddress(' has a port that is not within 1 to 65535');
+    throw new InvalidAddress(' has a port that is not within 1 to 65535');
   return names.map((host, at) => ({ host, port: ports[at] ?? ports[0] ?? '' }));
 }
 
 function requireOneOf(parameters: Map<string, string>, name: string, allowed: readonly string[], when = ''): void {
   const value = parameters.get(name);
   if (value !== undefined && !allowed.includes(value))
-    throw invalidAddress(`: ${name} is ${quoted(value)}; it can be ${allowed.join(', ')}${when}`);
+    throw new InvalidAddress(`: ${name} is ${quoted(value)}; it can be ${allowed.join(', ')}${when}`);
 }
 
 /** Writes the address of one host for the driver, without the parameters that a connection merges with its own. */
