@@ -13,10 +13,11 @@ import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** A Spring Boot application on PostgreSQL with the runners of Interrupts.java, Pages.java, Steps.java and Submits.java. */
+/** A Spring Boot application on PostgreSQL with the runners of Interrupts.java, Pages.java, Steps.java, Submits.java and LateSubmits.java. */
 @EnableAutoConfiguration
 @EnableTransactionManagement(proxyTargetClass = true)
-@Import({Rows.class, Interrupts.class, Pages.class, Pages.Service.class, Steps.class, Steps.Ledger.class, Submits.class})
+@Import({Rows.class, Interrupts.class, Pages.class, Pages.Service.class, Steps.class, Steps.Ledger.class, Submits.class,
+    LateSubmits.class})
 public class Application {
   /** A checkpoint that the scheduler refuses, because the codec writes it with a NUL. */
   static final int REFUSED_CHECKPOINT = -1;

@@ -166,4 +166,17 @@ it('submitInTransaction checks a job as the scheduler does, and the job runs onl
   });
   await eventually(async () => (await sql.query('select from lts_submit where error is null')).rowCount === 0);
   expect((await sql.query('select error from lts_submit')).rows).toEqual([]);
+
+  await submit('late-submits');
+  expect(await outcomeOf('late-submits')).toBe('SUCCEEDED []');
+  expect(JSON.parse(await messageOf('late-submits'))).toEqual({
+    'after-commit': expect.stringContaining('has ended'),
+    'joins-after-completion': expect.stringContaining('has ended'),
+    'other-source': expect.stringContaining('is not part of the current transaction'),
+    'before-commit': 'ok',
+    'new-after-commit': 'ok',
+    'after-inner': 'ok',
+  });
+  for (const task of ['before-commit', 'new-after-commit', 'after-inner'])
+    expect(await outcomeOf(task), task).toBe('SUCCEEDED [1]');
 });

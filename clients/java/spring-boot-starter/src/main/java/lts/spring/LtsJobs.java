@@ -31,7 +31,7 @@ public class LtsJobs {
 
   /**
    * Inserts the job into the table lts_submit, in the current transaction of JDBC or JPA. The job exists if and only if that
-   * commits. Throws outside a transaction, and for an invalid payload or name.
+   * commits. Throws outside a transaction, after its end, and for an invalid payload or name.
    *
    * @return the id of the run, for {@link #run(String)} after the commit
    */

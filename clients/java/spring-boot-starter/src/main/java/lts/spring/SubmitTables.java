@@ -1,6 +1,5 @@
 package lts.spring;
 
-import java.sql.Connection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -12,32 +11,36 @@ import lts.TestServer;
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** The tables lts_submit into which this process inserts. The optional spring-jdbc is loaded only at the first insert. */
 final class SubmitTables {
   private static final long MAX_WAIT_SECONDS = 300;
+  private static final String MANAGER_ADVICE = "begin it with a transaction manager of JDBC or JPA that is a bean";
 
   /** The server that takes the place of the tables in a test, or null. */
   volatile TestServer testServer;
   volatile Runnable beforeInsert = () -> {};
   private final Set<DataSource> used = ConcurrentHashMap.newKeySet();
 
-  /** The transaction managers of JDBC and of JPA both bind their connection to the thread, under its DataSource. */
   static DataSource currentDataSource() {
     requireTransaction();
     var found = List.copyOf(TransactionSynchronizationManager.getResourceMap().keySet()).stream()
-        .filter(DataSource.class::isInstance).map(DataSource.class::cast).filter(Jdbc::isInTransaction).toList();
+        .filter(DataSource.class::isInstance).map(DataSource.class::cast).filter(OpenTransactions::hasBegun).toList();
     if (found.size() == 1) return found.get(0);
+    if (found.isEmpty()) throw Misuse.of("the current transaction has no DataSource; " + MANAGER_ADVICE);
     throw Misuse.of(
         "this thread has transactions on " + found.size() + " DataSources; name one, as in submitInTransaction(dataSource, job)");
   }
 
   String insert(Client client, DataSource source, NewJob job) {
     requireTransaction();
-    if (!Jdbc.isInTransaction(source))
-      throw Misuse.of("the DataSource of submitInTransaction is not part of the current transaction");
+    if (!OpenTransactions.hasBegun(Jdbc.target(source)))
+      throw Misuse.of("the DataSource of submitInTransaction is not part of the current transaction; " + MANAGER_ADVICE);
+    if (!OpenTransactions.isOpen(Jdbc.target(source)))
+      throw Misuse.of("the transaction of submitInTransaction has ended; call it before the commit, or with the propagation REQUIRES_NEW");
     beforeInsert.run();
     var server = testServer;
     if (server != null) {
@@ -68,10 +71,9 @@ final class SubmitTables {
   }
 
   private static final class Jdbc {
-    /** A JdbcTemplate also binds the connections of other DataSources to a transaction, but leaves them in auto-commit. */
-    static boolean isInTransaction(DataSource source) {
-      ConnectionCallback<Boolean> autoCommit = Connection::getAutoCommit;
-      return Boolean.FALSE.equals(new JdbcTemplate(source).execute(autoCommit));
+    /** A manager binds its connection under the target of such a proxy. */
+    static DataSource target(DataSource source) {
+      return source instanceof TransactionAwareDataSourceProxy proxy ? proxy.getTargetDataSource() : source;
     }
 
     static String insert(Client client, DataSource source, NewJob job) {
