@@ -1,5 +1,5 @@
 import type { ValuesOf } from '../../../../shared/config/settings.js';
-import { invalidField } from '../../../../shared/errors/lts-error.js';
+import { invalidField, messageOf, toLtsError } from '../../../../shared/errors/lts-error.js';
 import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
 import type { Output } from '../../output/output.js';
 import type { Target } from '../../target.js';
@@ -7,6 +7,7 @@ import { StepLogs } from './step-logs.js';
 import { LogReader } from './log-reader.js';
 import { systemClock } from '../../../../shared/time/clock.js';
 import type { ClientHandler } from '../../command.js';
+import { exitOfError } from '../../exit-codes.js';
 import type { logsOptions } from './options.js';
 import { counted } from '../../../../shared/text/counted.js';
 import { hasEnded, instanceName, readInstance } from '../../runs/instances.js';
@@ -38,21 +39,34 @@ export const showLogs: ClientHandler<ValuesOf<typeof logsOptions>> = async ({ ar
   if (options.last !== undefined) await reader.skipTo(options.last);
   if (options.after !== undefined) reader.skipPast(options.after);
   const steps = new StepLogs(target, output, options.last);
-  for (;;) {
+  const printNew = async (): Promise<Instance__Output> => {
     // Read the state before the lines, so that lines stored together with the end are not missed.
     const instance = await readInstance(target, { instance_id: instanceId, task_id: '', node_group: '' });
     // Under load, the last lines are stored after the end.
     if (options.follow && hasEnded(instance)) await systemClock.sleep(lateLinesMs);
     await reader.printNew();
     if (options.attempt === undefined && options.after === undefined) await steps.printNew(instance);
-    if (!options.follow || hasEnded(instance)) {
-      if ((options.attempt ?? 0) > instance.attempt)
-        output.message(
-          `there is no attempt ${options.attempt}: the job has had ${counted(instance.attempt, 'attempt')}`,
-        );
-      await nameFailedParts(instance, target, output);
-      return 'ok';
-    }
-    await systemClock.sleep(followPollMs);
-  }
+    return instance;
+  };
+  // The first read is not repeated, since it may have a wrong address.
+  let instance = await printNew();
+  while (options.follow && !hasEnded(instance)) instance = await nextAnswer(printNew, output);
+  if ((options.attempt ?? 0) > instance.attempt)
+    output.message(`there is no attempt ${options.attempt}: the job has had ${counted(instance.attempt, 'attempt')}`);
+  await nameFailedParts(instance, target, output);
+  return 'ok';
 };
+
+/** Reads after a pause, and again for as long as the trackers are away. */
+async function nextAnswer<T>(read: () => Promise<T>, output: Output): Promise<T> {
+  for (let tries = 1; ; tries++) {
+    await systemClock.sleep(followPollMs);
+    try {
+      return await read();
+    } catch (error) {
+      const isAway = ['unavailable', 'timeout'].includes(exitOfError(error));
+      if (!isAway && toLtsError(error).reason !== 'CANCELLED') throw error;
+      if (tries === 1) output.message(`still following, although a read has failed: ${messageOf(error)}`);
+    }
+  }
+}

@@ -47,9 +47,9 @@ export class StepLogs {
         this.#runs.set(run.instance_id, known);
         if (this.#last !== undefined) await known.reader.skipTo(this.#last);
       }
-      if (hasEnded(run)) known.readsAfterEnd++;
       await known.reader.printNew();
       await this.printNew(run, path);
+      if (hasEnded(run)) known.readsAfterEnd++;
     } catch (error) {
       // The job in another group may not exist, or be closed to the caller. The log of its step names it.
       if (!['INSTANCE_NOT_FOUND', 'NOT_PERMITTED'].includes(toLtsError(error).reason)) throw error;
