@@ -38,7 +38,7 @@ export async function openShop(db: Database, client: JobClient) {
       const enqueue = db.prepare('INSERT INTO lts_submit (node_group, job) VALUES (:node_group, :job)');
       for (const job of [mail.job(order), invoiceOf(order)]) enqueue.run(outboxRow(job));
       db.prepare('INSERT INTO orders VALUES (:id, :customer, :cents)').run(order);
-    }),
+    }).immediate,
     approve: (id: number) =>
       client.workflows.approve({ task_id: `check-${id}`, node_group: 'shop' }, { step: 'check' }),
   };

@@ -291,7 +291,7 @@ it('the backend for django.tasks runs the tasks that it has found, with a pool t
 const djangoDatabases = {
   postgres: '',
   mariadb: `import pymysql; pymysql.install_as_MySQLdb(); DATABASES['default']['ENGINE'] = 'django.db.backends.mysql'\n`,
-  sqlite: `DATABASES['default'] = dict(ENGINE='django.db.backends.sqlite3', NAME=url.path, OPTIONS={'timeout': 200})\n`,
+  sqlite: `DATABASES['default'] = dict(ENGINE='django.db.backends.sqlite3', NAME=url.path, OPTIONS={'timeout': 200, 'transaction_mode': 'IMMEDIATE'})\n`,
 };
 
 it.each(['postgres', 'mariadb', 'sqlite'] as const)(
@@ -325,6 +325,26 @@ it.each(['postgres', 'mariadb', 'sqlite'] as const)(
     ]);
   },
 );
+
+it('the check of Django refuses an outbox on SQLite whose transactions are deferred, and no other database', async () => {
+  const project = join(folder, 'deferred');
+  cpSync(join(packageRoot, 'test/features/python/django'), project, { recursive: true });
+  const settings = join(project, 'shop/settings.py');
+  const deferred = djangoDatabases.sqlite.replace(", 'transaction_mode': 'IMMEDIATE'", '');
+  appendFileSync(settings, `${deferred}del DATABASES['other']\n${exampleOf('settings.py', suite.consoleUrl)}`);
+  const url = `sqlite:${join(project, 'shop.db')}`;
+  const env = { PYTHONPATH: project, DJANGO_SETTINGS_MODULE: 'shop.settings', DATABASE_URL: url };
+  const check = (...words: string[]): Promise<string> => start(['-m', 'django', 'check', ...words], env).result();
+  await expect(check()).rejects.toThrow('lts.E001');
+
+  appendFileSync(settings, `del TASKS['default']['OPTIONS']['JOB']['db']\n`);
+  expect(await check('--database', 'default')).toContain('no issues');
+  // Typed jobs name their database in the code, so only the table shows it.
+  await migrate(project, env);
+  await expect(check('--database', 'default')).rejects.toThrow('lts.E001');
+  appendFileSync(settings, djangoDatabases.sqlite);
+  expect(await check('--database', 'default')).toContain('no issues');
+});
 
 it.each(['postgres', 'sqlite'] as const)(
   'the tasks of Django pass their tests with the fixture, on %s',

@@ -1,9 +1,9 @@
-"""Registers the system check of the app."""
+"""Registers the system checks of the app."""
 
 from django.apps import AppConfig
 from django.core import checks
 
-from .outbox import check_relay
+from .outbox import check_relay, check_transaction_mode
 
 
 class LtsConfig(AppConfig):
@@ -11,3 +11,4 @@ class LtsConfig(AppConfig):
 
     def ready(self) -> None:
         checks.register(check_relay, checks.Tags.database)
+        checks.register(check_transaction_mode)

@@ -1,4 +1,4 @@
-"""The table lts_submit in Django: its migration, its system check, and the jobs that still wait in it."""
+"""The table lts_submit in Django: its migration, its system checks, and the jobs that still wait in it."""
 
 import json
 import time
@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import Any
 from urllib.parse import quote
 
+from django.conf import settings as project
 from django.core import checks
 from django.db import Error, NotSupportedError, connections, router
 from django.db.migrations.operations.base import Operation
@@ -54,8 +55,32 @@ def check_relay(databases: Sequence[str] | None = None, **_: object) -> list[Any
     return found
 
 
+def check_transaction_mode(databases: Sequence[str] | None = None, **_: object) -> list[Any]:
+    """Refuses an outbox on SQLite whose transactions begin as readers. Those fail at once if the relay has written."""
+    backends = getattr(project, "TASKS", {}).values()
+    named = {each.get("OPTIONS", {}).get("JOB", {}).get("db") for each in backends}
+    return [
+        checks.Error(
+            f'A relay would make transactions of the SQLite database {alias!r} fail with "database is locked".',
+            hint=f'Set "transaction_mode": "IMMEDIATE" in DATABASES["{alias}"]["OPTIONS"].',
+            id="lts.E001",
+        )
+        for alias, database in connections.settings.items()
+        if _is_deferred(database) and (alias in named or alias in (databases or ()) and _has_table(connections[alias]))
+    ]
+
+
+def _is_deferred(database: Json) -> bool:
+    mode = database["OPTIONS"].get("transaction_mode") or "DEFERRED"
+    return database["ENGINE"].endswith(("sqlite3", "spatialite")) and mode.upper() == "DEFERRED"
+
+
+def _has_table(connection: Any) -> bool:
+    return "lts_submit" in connection.introspection.table_names()
+
+
 def _longest_wait(connection: Any) -> float:
-    if "lts_submit" not in connection.introspection.table_names():
+    if not _has_table(connection):
         return 0
     with connection.cursor() as cursor:
         cursor.execute("SELECT created_at FROM lts_submit WHERE error IS NULL ORDER BY seq LIMIT 1")
