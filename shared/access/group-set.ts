@@ -19,6 +19,12 @@ export class GroupSet {
     return this.#prefixes.some((prefix) => pattern.slice(0, -1).startsWith(prefix));
   }
 
+  /** Whether the set has any group that matches a name or a pattern. */
+  overlaps(pattern: string): boolean {
+    if (this.includes(pattern)) return true;
+    return pattern.endsWith('*') && this.patterns.some((own) => own.startsWith(pattern.slice(0, -1)));
+  }
+
   get isAll(): boolean {
     return this.#prefixes.includes('');
   }

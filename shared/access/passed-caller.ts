@@ -56,11 +56,16 @@ export function rightsOf(call: Pick<IncomingCall, 'metadata'>): Rights | undefin
  * Undefined if the caller may start all.
  */
 export function startCheckOf(call: Pick<IncomingCall, 'metadata' | 'getPeer'>): StartCheck | undefined {
+  const groups = startGroupsOf(call);
+  return groups && startCheck(originOf(call).caller, groups);
+}
+
+/** Returns the groups in which a caller may start work, whether direct or behind a gateway. Undefined means all. */
+export function startGroupsOf(call: Pick<IncomingCall, 'metadata'>): GroupSet | undefined {
   const caller = callerOf(call);
-  if (caller === undefined) return undefined;
-  if (!administersAll(caller)) return startCheck(caller.name, caller.rights.groupsOf(startRoles));
+  if (!administersAll(caller)) return caller?.rights.groupsOf(startRoles);
   const [passed] = call.metadata.get(startsKey);
-  return passed === undefined ? undefined : startCheck(originOf(call).caller, new GroupSet(String(passed).split(',')));
+  return passed === undefined ? undefined : new GroupSet(String(passed).split(','));
 }
 
 /** Names the browser for which the console calls with the token of a gateway. */

@@ -282,6 +282,7 @@ const rows: RpcRows = {
   },
   'AlertService/ListNotices': { ...readRow, scope: 'cluster' },
   'AlertService/AcknowledgeRewind': { ...operateRow, scope: 'cluster', target: ['subject'] },
+  'AlertService/RetireOutbox': { ...operateRow, scope: 'cluster', target: ['name'] },
   'AlertService/TestChannel': { ...administerRow, effect: 'change', target: ['name'], timeoutMs: 15_000 },
 
   'FailStoreService/ListEntries': { ...readRow, scope: { list: { entries: groupOfEntry } }, route: 'gateway' },

@@ -68,7 +68,7 @@ export const problemKinds = {
   GATEWAY_GONE: warning(2 * minuteMs),
   OUTBOX_REFUSED: { ...warning(0), mayEndBadly },
   OUTBOX_OLD: { ...warning(0), mayEndBadly },
-  RELAY_GONE: { ...warning(minuteMs), mayEndBadly },
+  RELAY_GONE: { ...critical(minuteMs), mayEndBadly },
   TRACKER_GONE: warning(2 * minuteMs),
   TRACKER_UNREACHABLE: warning(minuteMs),
   TRACKER_WITHOUT_STORE: warning(minuteMs),

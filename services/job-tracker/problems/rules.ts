@@ -70,7 +70,7 @@ export function covers(
 /** Whether a rule is about the jobs of a problem. A problem of a whole group concerns each of its tasks and types. */
 export function isAbout(rule: Rule, { node_group: group, subject, values: { of, type } }: Problem): boolean {
   const isTask = rule.task_id === '' || of === undefined || (of === 'task' && subject === rule.task_id);
-  return isTask && (rule.type === '' || (type ?? rule.type) === rule.type) && rule.groups.has(group);
+  return isTask && (rule.type === '' || (type ?? rule.type) === rule.type) && rule.groups.overlaps(group);
 }
 
 /** Whether the rule of a problem still asks for it, although it may have been changed or deleted. */

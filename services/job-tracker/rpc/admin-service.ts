@@ -1,5 +1,6 @@
 import type { UntypedHandleCall } from '@grpc/grpc-js';
 import { callerOf } from '../../../shared/access/caller.js';
+import { originOf, startGroupsOf } from '../../../shared/access/passed-caller.js';
 import type { Revocation } from '../../../shared/access/tokens/revocations.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { ListAttemptsRequest__Output } from '../../../shared/grpc/generated/lts/v1/ListAttemptsRequest.js';
@@ -100,7 +101,7 @@ export function adminService(handlers: Handlers, deps: AdminDeps): Record<string
       return {};
     },
     ReportRelay: async (request, call) => {
-      await reportRelay(deps, request, callerOf(call)?.name ?? '');
+      await reportRelay(deps, request, originOf(call).caller, startGroupsOf(call));
       return {};
     },
     DrainNode: async ({ node_id }) => ({ changed: await drain.drain(node_id) }),

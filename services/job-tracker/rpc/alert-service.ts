@@ -1,4 +1,5 @@
 import type { UntypedHandleCall } from '@grpc/grpc-js';
+import { GroupSet } from '../../../shared/access/group-set.js';
 import type { Handlers } from '../../../shared/grpc/handlers.js';
 import { unaryHandlers } from '../../../shared/grpc/unary-handlers.js';
 import type { Alerts } from '../alerts/alerts.js';
@@ -6,6 +7,7 @@ import type { Catalog } from '../catalog/catalog.js';
 import type { Ownership } from '../lead/ownership.js';
 import { isListed, toProblemMessage } from '../problems/overview.js';
 import type { ProblemWatch } from '../problems/problem-watch.js';
+import { retireOutbox } from '../problems/relay-reports.js';
 import type { QueueStore } from '../store/queue-store.js';
 import { acknowledgeLosses } from '../store/rewinds.js';
 import { pageOf } from '../../../shared/grpc/pages.js';
@@ -28,7 +30,8 @@ export function alertService(handlers: Handlers, deps: AlertServiceDeps): Record
       await deps.problems.refresh();
       const { problems, unknown, isTruncated } = deps.problems.overview();
       const listed = problems.filter(
-        (each) => isListed(each) && (group === '' || [group, ''].includes(each.node_group)),
+        (each) =>
+          isListed(each) && (group === '' || each.node_group === '' || new GroupSet([each.node_group]).has(group)),
       );
       const { page, more, nextToken } = pageOf(listed, token, maxListed);
       return {
@@ -45,6 +48,11 @@ export function alertService(handlers: Handlers, deps: AlertServiceDeps): Record
     AcknowledgeRewind: async ({ subject }) => {
       ownership.requireAccepting();
       return { acknowledged: (await acknowledgeLosses(deps.store.catalog, subject)).length };
+    },
+    RetireOutbox: async ({ name }) => {
+      ownership.requireAccepting();
+      await retireOutbox(catalog, name);
+      return {};
     },
     TestChannel: async ({ name }) => {
       ownership.requireAccepting();

@@ -6,7 +6,7 @@ import { lts } from '../../kit/lts.js';
 import { ServiceProcess } from '../../kit/service-process.js';
 import { createTables, insertSql, openSession, startShopDatabase } from './shop-database.js';
 
-it('refused rows, old rows and a relay that has stopped each cause a notice, and a new relay ends the last', async () => {
+it('refused rows, old rows and a relay that has stopped each cause a notice, until a relay runs or the outbox is retired', async () => {
   const cluster = await Cluster.start({ trackerArgs: ['--channel-targets', '127.0.0.1'] });
   onTestFinished(() => cluster.stop());
   const hook = await startNoticeReceiver('webhook');
@@ -47,8 +47,14 @@ it('refused rows, old rows and a relay that has stopped each cause a notice, and
   await relay.stop();
   await told('RELAY_GONE');
   await db.run('DELETE FROM lts_submit');
-  startRelay();
-  await eventually(async () => !/outbox/i.test(await run('problem', 'list')), { everyMs: 1_000 });
+  const next = startRelay();
+  const isQuiet = async (): Promise<boolean> => !/outbox/i.test(await run('problem', 'list'));
+  await eventually(isQuiet, { everyMs: 1_000 });
+
+  await next.stop();
+  await eventually(async () => /critical.*No relay reads/i.test(await run('problem', 'list')), { everyMs: 1_000 });
+  expect(await run('outbox', 'retire', database.url.slice('sqlite:'.length))).toContain('is retired');
+  await eventually(isQuiet, { everyMs: 1_000 });
 });
 
 it('each schema of a database in LATIN1 is an outbox of its own, and an error that it cannot store blocks no row', async () => {

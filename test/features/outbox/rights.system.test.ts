@@ -93,6 +93,15 @@ it('a row can do only what its relay may, and its refusal becomes a problem', as
     { everyMs: 500 },
   );
   expect(existsSync(marker)).toBe(false);
+
+  const seenBy = async (group: string): Promise<string> => {
+    const reader = ['--name', group, '--role', `read:${group}`, '--out', join(folder, group)];
+    await lts(['token', 'create', '--authority', join(access, 'authority'), ...reader]);
+    return (await lts(['problem', 'list', '--target', gateway, '--access', join(folder, group)])).out;
+  };
+  expect(await seenBy('shop-eu')).toContain('has 1 refused row');
+  expect(await seenBy('shop')).toContain('has 4 refused rows');
+  expect(await seenBy('billing')).not.toMatch(/outbox/i);
 });
 
 it('the relay of an embedded scheduler submits to the groups of its workers', async () => {

@@ -2,9 +2,9 @@ import { databaseSettings } from '../../../job-client/relay/config.js';
 import { command, type CommandSet } from '../../command.js';
 import { outboxResendOptions, outboxStatusOptions } from './options.js';
 
-/** `lts outbox`: commands on the table of jobs in an application's database. They call no server. */
+/** `lts outbox`: commands on the table of jobs in an application's database. Only `retire` calls a server. */
 export const outboxCommands: CommandSet = {
-  nouns: { outbox: 'The table of jobs in the database of an application: schema, status, resend, move.' },
+  nouns: { outbox: 'The table of jobs in the database of an application: schema, status, resend, move, retire.' },
   commands: [
     command({
       path: ['outbox', 'schema'],
@@ -66,6 +66,15 @@ export const outboxCommands: CommandSet = {
         unavailable: 'The database could not be reached, or a statement failed.',
       },
       handler: async () => (await import('./outbox.js')).moveRows,
+    }),
+    command({
+      path: ['outbox', 'retire'],
+      description: 'Ends the problems of an outbox that no relay is to read any more. It changes no row.',
+      arguments: [{ name: 'name', required: true, description: 'Name of the outbox, as lts problem list shows it.' }],
+      options: {},
+      examples: ['lts outbox retire db:5432/shop'],
+      exits: ['notFound'],
+      handler: async () => (await import('./retire-outbox.js')).retireOutbox,
     }),
   ],
 };

@@ -69,6 +69,7 @@ export const enAudit = {
     ResendFeedback: words('Send results again', 'sent', 'send', ({ target }) => `results again ${target}`.trim()),
     PutCatalogEntry: words('Save a catalog entry', 'saved', 'save', entry),
     DeleteCatalogEntry: words('Delete a catalog entry', 'deleted', 'delete', entry),
+    RetireOutbox: words('Retire an outbox', 'retired', 'retire', ({ target }) => `outbox ${target}`),
     AcknowledgeRewind: words('Acknowledge a rewind', 'acknowledged', 'acknowledge', () => 'a rewind of the store'),
     TestChannel: words('Test a channel', 'tested', 'test', ({ target }) => `channel ${target}`),
     RevokeTokens: words('Revoke tokens', 'revoked', 'revoke', ({ target }) => `tokens of ${target}`),

@@ -47,6 +47,7 @@ export const zhAudit = {
     ResendFeedback: words('重新发送结果', '重新发送', ({ target }) => `结果 ${target}`.trim()),
     PutCatalogEntry: words('保存目录条目', '保存', entry),
     DeleteCatalogEntry: words('删除目录条目', '删除', entry),
+    RetireOutbox: words('停用发件箱', '停用', ({ target }) => `发件箱 ${target}`),
     AcknowledgeRewind: words('确认存储回退', '确认', () => '存储回退'),
     TestChannel: words('测试通道', '测试', ({ target }) => `通道 ${target}`),
     RevokeTokens: words('吊销令牌', '吊销', ({ target }) => ` ${target} 的令牌`),

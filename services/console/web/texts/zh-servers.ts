@@ -73,7 +73,7 @@ const problems: Record<ProblemKindName, string | undefined> = {
   GATEWAY_GONE: '请用原来的数据目录重新启动该网关。',
   OUTBOX_REFUSED: '请用 lts outbox status 查看错误，排除原因后运行 lts outbox resend。',
   OUTBOX_OLD: '请查看中继的日志。',
-  RELAY_GONE: '请启动中继，并检查它到数据库和 JobTracker 的连接。',
+  RELAY_GONE: '请启动中继，并检查它到数据库和 JobTracker 的连接。如果该发件箱已不再使用，请运行 lts outbox retire。',
   TRACKER_UNREACHABLE: '请检查它的 --advertise 设置和防火墙。',
   TRACKER_WITHOUT_STORE: '请检查它到数据库的连接。',
   TRACKER_GONE: '请查看该 JobTracker 的日志并重新启动它。',

@@ -39,6 +39,12 @@ export const alertRpcs: Record<string, RequestRpc> = {
     valid: () => ({ subject: 'absent' }),
     cases: [taken('nothing', {})],
   },
+  'AlertService/RetireOutbox': {
+    type: 'RetireOutboxRequest',
+    valid: () => ({ name: 'absent' }),
+    code: status.NOT_FOUND,
+    cases: [{ name: 'a name with NUL', request: { name: 'a\0b' }, code: status.NOT_FOUND }],
+  },
   'AlertService/TestChannel': {
     type: 'TestChannelRequest',
     valid: () => ({ name: 'absent' }),
