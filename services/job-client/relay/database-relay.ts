@@ -8,6 +8,7 @@ import { callOwner } from '../discover/call-owner.js';
 import type { OutboxRelay } from '../transactional/outbox-relay.js';
 import type { ClientDeps } from '../wire-client.js';
 import type { Database } from './database/database.js';
+import { requireLiveTable } from './live-table.js';
 import { countOldRows } from './old-outbox.js';
 import { restrictedTable } from './restricted-table.js';
 import { SubmitTable } from './submit-table.js';
@@ -67,6 +68,7 @@ export class DatabaseRelay {
   async #check(): Promise<void> {
     try {
       const { place, hasOldTable } = await findOutbox(this.#database);
+      await requireLiveTable(this.#database);
       if (this.#isClosed) return;
       this.#serve();
       const { refused, oldestAgeMs } = await countRows(this.#database);
@@ -76,6 +78,8 @@ export class DatabaseRelay {
       await this.#report(place, refused + unmoved, oldestAgeMs);
     } catch (error) {
       this.#failure = messageOf(error);
+      // The address may lead to a better server by now.
+      this.#database.renew();
       if (!this.#isClosed && this.#throttle.shouldLog(this.#failure)) this.#log.error('outbox.failed', { error });
     }
     const delayMs = this.#failure === '' ? checkEveryMs : retryEveryMs;
@@ -102,7 +106,13 @@ export class DatabaseRelay {
 
   /** Ignores a failure: the next report follows. */
   async #report(place: string, refused: number, oldestAgeMs: number): Promise<void> {
-    const request = { database: place.slice(-200), refused, oldest_age: oldestAgeMs };
+    const request = {
+      database: place.slice(-200),
+      refused,
+      oldest_age: oldestAgeMs,
+      // Without tokens, everybody sees all problems, so one for the cluster is enough.
+      node_groups: this.#client.clients.hasToken ? [...(this.#groups ?? [])] : [],
+    };
     await callOwner(this.#client, 'AdminService/ReportRelay', request, callTimeoutMs).catch(() => undefined);
   }
 }

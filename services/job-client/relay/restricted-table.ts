@@ -16,8 +16,9 @@ const scriptRows = jobFieldRows.filter(([name]) => name === 'script');
 export function restrictedTable(table: RelayTable, groups: readonly string[], groupOf: GroupOf): RelayTable {
   const caller: Caller = { name: 'the built-in relay', rights: new Rights(groups.map((group) => `submit:${group}`)) };
   return {
-    peek: (skippedGroups) => table.peek(skippedGroups),
-    page: async (skippedGroups, lastSeq) => withRefusals(await table.page(skippedGroups, lastSeq), caller, groupOf),
+    requireLive: () => table.requireLive(),
+    peek: (skipped) => table.peek(skipped),
+    page: async (skipped, lastSeq) => withRefusals(await table.page(skipped, lastSeq), caller, groupOf),
     remove: (rows) => table.remove(rows),
     refuse: (row, error) => table.refuse(row, error),
     counts: () => table.counts(),

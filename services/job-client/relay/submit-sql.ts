@@ -14,6 +14,8 @@ const maxPageBytes = 3 * 1024 * 1024;
 export const maxJobTextBytes: number = 6 * 1024 * 1024;
 /** MySQL can index only a short text. */
 export const maxErrorLength = 700;
+/** No group has such a long name, so a row is refused as well if the rest is not read. */
+const groupColumn = 'substr(node_group, 1, 200) AS node_group';
 /** The row of lts_outbox_relay with the lease. Relays of earlier releases take row 1 for lts_outbox. */
 const leaseId = 2;
 
@@ -27,6 +29,10 @@ interface DialectParts {
   jobBytes: string;
   /** Whether `node_group` is among the texts of a parameter. */
   isGroupListed: string;
+  /** A query for the numbers in a parameter. */
+  listedSeqs: string;
+  /** An expression for the reason why a relay cannot work on this connection, as live-table.ts names it, or NULL. */
+  flaw: string;
   /** Deletes the rows of a parameter, which has an array [seq, nonce] for each. */
   remove: string;
   /** Makes a table of the JSON array in a parameter. `value` has the elements, and `key` their order. MySQL needs none. */
@@ -49,6 +55,12 @@ const sqliteNow = "CAST((julianday('now') - 2440587.5) * 86400000 AS bigint)";
 // UNIX_TIMESTAMP(NOW()) would be an hour off when the clocks of the session's time zone go back.
 const mysqlNow = "TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(3)) DIV 1000";
 
+/** Whether the policies of row-level security show all rows to the user, whatever these contain. */
+const postgresShowsAll = `SELECT bool_or(polpermissive AND is_all) AND bool_and(polpermissive OR is_all) FROM (
+  SELECT polpermissive, pg_get_expr(polqual, polrelid) = 'true' AS is_all FROM pg_policy
+  WHERE polrelid = to_regclass('lts_submit') AND polcmd IN ('*', 'r') AND polqual IS NOT NULL AND EXISTS (
+    SELECT FROM unnest(polroles) AS role_id WHERE CASE WHEN role_id = 0 THEN true ELSE pg_has_role(role_id, 'USAGE') END)) AS policies`;
+
 // `job` is text everywhere, because the JSON types of PostgreSQL and MySQL would reorder the keys of a payload.
 const dialects: Record<Dialect, DialectParts> = {
   postgres: {
@@ -70,6 +82,10 @@ const dialects: Record<Dialect, DialectParts> = {
     number: 'CAST(CAST(? AS text) AS bigint)',
     jobBytes: 'octet_length(job)',
     isGroupListed: 'node_group IN (SELECT json_array_elements_text(CAST(CAST(? AS text) AS json)))',
+    listedSeqs: 'SELECT CAST(json_array_elements_text(CAST(CAST(? AS text) AS json)) AS bigint)',
+    flaw: `CASE WHEN row_security_active(to_regclass('lts_submit')) AND (${postgresShowsAll}) IS NOT TRUE THEN 'hidden'
+      WHEN current_setting('transaction_read_only') = 'on' THEN 'read-only'
+      WHEN current_setting('transaction_isolation') = 'serializable' THEN 'serializable' END`,
     // A wait for a lock would outlast its connection, and so use up the connections of the application.
     remove: `WITH listed AS (SELECT CAST(value ->> 0 AS bigint) AS seq, value ->> 1 AS nonce FROM json_array_elements(CAST(CAST(? AS text) AS json)))
       DELETE FROM lts_submit WHERE seq = ANY (ARRAY(SELECT seq FROM lts_submit
@@ -98,6 +114,9 @@ const dialects: Record<Dialect, DialectParts> = {
     number: 'CAST(? AS SIGNED)',
     jobBytes: 'LENGTH(job)',
     isGroupListed: 'JSON_CONTAINS(?, JSON_QUOTE(node_group))',
+    listedSeqs: "SELECT listed.seq FROM JSON_TABLE(?, '$[*]' COLUMNS (seq bigint PATH '$')) AS listed",
+    // Newer releases of MariaDB have words for read_only. A reader of Aurora sets only the second variable.
+    flaw: "CASE WHEN CAST(@@global.read_only AS CHAR) NOT IN ('0', 'OFF') OR @@global.innodb_read_only THEN 'read-only' END",
     // With `seq IN (…)`, the server would scan a small table, and wait for each row that an open transaction has inserted.
     remove: `DELETE lts_submit FROM JSON_TABLE(?, '$[*]' COLUMNS (seq bigint PATH '$[0]', nonce char(36) CHARACTER SET ascii PATH '$[1]')) AS listed
       STRAIGHT_JOIN lts_submit FORCE INDEX (PRIMARY) ON lts_submit.seq = listed.seq AND lts_submit.nonce = listed.nonce`,
@@ -123,6 +142,8 @@ const dialects: Record<Dialect, DialectParts> = {
     number: 'CAST(? AS bigint)',
     jobBytes: 'length(CAST(job AS blob))',
     isGroupListed: 'node_group IN (SELECT value FROM json_each(?))',
+    listedSeqs: 'SELECT value FROM json_each(?)',
+    flaw: 'NULL',
     remove: 'DELETE FROM lts_submit WHERE (seq, nonce) IN (SELECT value ->> 0, value ->> 1 FROM json_each(?))',
     elements: 'json_each(?)',
     insertIfNew: (rest) => `INSERT ${rest} ON CONFLICT DO NOTHING`,
@@ -146,17 +167,19 @@ export function submitStatements(dialect: Dialect): SubmitStatements {
 }
 
 function statementsIn(dialect: DialectParts) {
-  const { now, number, jobBytes, isGroupListed, elements = '' } = dialect;
+  const { now, number, jobBytes, isGroupListed, listedSeqs, elements = '' } = dialect;
   const waiting = 'FROM lts_submit WHERE error IS NULL';
+  const notSkipped = `NOT ${isGroupListed} AND seq NOT IN (${listedSeqs})`;
   return {
     tables: dialect.tables,
-    peek: `SELECT (SELECT seq ${waiting} AND NOT ${isGroupListed} ORDER BY seq DESC LIMIT 1) AS last_seq,
+    flaw: `SELECT ${dialect.flaw} AS flaw`,
+    peek: `SELECT (SELECT seq ${waiting} AND ${notSkipped} ORDER BY seq DESC LIMIT 1) AS last_seq,
       (SELECT ${now} - created_at ${waiting} ORDER BY seq LIMIT 1) AS age`,
     // The caller sorts the rows, because MySQL fails to sort long texts.
-    page: `SELECT s.seq, s.node_group, s.nonce, s.created_at, s.instance_id, CASE WHEN size <= ${maxJobTextBytes} THEN s.job END AS job
+    page: `SELECT s.seq, ${groupColumn}, s.nonce, s.created_at, s.instance_id, CASE WHEN size <= ${maxJobTextBytes} THEN s.job END AS job
       FROM (
         SELECT seq, size, sum(size) OVER (ORDER BY seq) AS total FROM (
-          SELECT seq, ${jobBytes} AS size ${waiting} AND NOT ${isGroupListed} AND seq <= ${number} ORDER BY seq LIMIT ${maxPageRows}) AS head
+          SELECT seq, ${jobBytes} AS size ${waiting} AND ${notSkipped} AND seq <= ${number} ORDER BY seq LIMIT ${maxPageRows}) AS head
       ) AS summed JOIN lts_submit s ON s.seq = summed.seq
       WHERE total <= ${maxPageBytes} OR total = size`,
     remove: dialect.remove,
@@ -171,9 +194,9 @@ function statementsIn(dialect: DialectParts) {
     release: `DELETE FROM lts_outbox_relay WHERE id = ${leaseId} AND holder = ?`,
     count: `SELECT count(*) - count(error) AS waiting, count(error) AS refused,
       ${now} - min(CASE WHEN error IS NULL THEN created_at END) AS age FROM lts_submit`,
-    listRefused: `SELECT seq, node_group, created_at, error, substr(job, 1, 200) AS job FROM lts_submit
+    listRefused: `SELECT seq, ${groupColumn}, created_at, error, substr(job, 1, 200) AS job FROM lts_submit
       WHERE error IS NOT NULL AND seq > ${number} ORDER BY seq LIMIT 1000`,
-    pageRefused: `SELECT seq, node_group, nonce, created_at, instance_id, error, CASE WHEN ${jobBytes} <= ${maxJobTextBytes} THEN job END AS job
+    pageRefused: `SELECT seq, ${groupColumn}, nonce, created_at, instance_id, error, CASE WHEN ${jobBytes} <= ${maxJobTextBytes} THEN job END AS job
       FROM lts_submit WHERE error IS NOT NULL AND seq > ${number} ORDER BY seq LIMIT 20`,
     resend: `UPDATE lts_submit SET instance_id = coalesce(nullif(?, ''), instance_id), error = NULL WHERE seq = ${number} AND error IS NOT NULL`,
     // A relay of an earlier release that still runs submits a row within the time of a lease.

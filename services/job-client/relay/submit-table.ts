@@ -1,14 +1,23 @@
 import type { Clock } from '../../../shared/time/clock.js';
 import { insertTime } from '../submit/test-time.js';
-import { namesOf, type OutboxCounts, type RelayTable, type WaitingRow } from '../transactional/relay-table.js';
+import {
+  namesOf,
+  type OutboxCounts,
+  type RelayTable,
+  type SkippedRows,
+  type WaitingRow,
+} from '../transactional/relay-table.js';
 import type { RefusedRow } from '../transactional/types.js';
 import type { Statements } from './database/connection.js';
+import { requireAllRows, requireLiveTable } from './live-table.js';
 import { countOldRows } from './old-outbox.js';
 import { readRowJob, type StoredRow } from './row-job.js';
 import { maxErrorLength, type SubmitStatements, submitStatements } from './submit-sql.js';
 import { countRows } from './tables.js';
 
 type SubmitRow = WaitingRow & { stored: Pick<StoredRow, 'nonce' | 'instance_id'> };
+
+const valuesOf = ({ groups, seqs }: SkippedRows): string[] => [JSON.stringify(groups), JSON.stringify(seqs)];
 
 /** The table lts_submit, into which any SQL can insert a job as JSON. */
 export class SubmitTable implements RelayTable {
@@ -22,13 +31,22 @@ export class SubmitTable implements RelayTable {
     this.#sql = submitStatements(database.dialect);
   }
 
-  async peek(skippedGroups: readonly string[]): Promise<{ lastSeq: number; ageMs: number }> {
-    const [row] = await this.#database.rows<Record<string, unknown>>(this.#sql.peek, [JSON.stringify(skippedGroups)]);
+  requireLive(): Promise<void> {
+    return requireLiveTable(this.#database);
+  }
+
+  /** Throws OUTBOX_FAILED if counts and lists may miss rows. */
+  requireAllRows(): Promise<void> {
+    return requireAllRows(this.#database);
+  }
+
+  async peek(skipped: SkippedRows): Promise<{ lastSeq: number; ageMs: number }> {
+    const [row] = await this.#database.rows<Record<string, unknown>>(this.#sql.peek, valuesOf(skipped));
     return { lastSeq: Number(row?.['last_seq']), ageMs: Number(row?.['age']) };
   }
 
-  async page(skippedGroups: readonly string[], lastSeq: number): Promise<SubmitRow[]> {
-    const rows = await this.#database.rows<StoredRow>(this.#sql.page, [JSON.stringify(skippedGroups), String(lastSeq)]);
+  async page(skipped: SkippedRows, lastSeq: number): Promise<SubmitRow[]> {
+    const rows = await this.#database.rows<StoredRow>(this.#sql.page, [...valuesOf(skipped), String(lastSeq)]);
     return rows
       .toSorted((a, b) => Number(a.seq) - Number(b.seq))
       .map((row) => ({ ...row, created_at: insertTime(row.created_at, this.#clock) }))

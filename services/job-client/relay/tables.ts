@@ -5,6 +5,7 @@ import type { OutboxCounts } from '../transactional/relay-table.js';
 import { needsNewId } from '../transactional/send-rows.js';
 import type { Statements } from './database/connection.js';
 import type { Database } from './database/database.js';
+import { requireAllRows } from './live-table.js';
 import { submitStatements } from './submit-sql.js';
 
 /** A row that stays in its table with an error. */
@@ -24,14 +25,17 @@ export interface FoundOutbox {
   hasOldTable: boolean;
 }
 
-/** Throws CONFIG_INVALID if the database has no table lts_submit. */
+/** Throws CONFIG_INVALID if the database has no table lts_submit, and OUTBOX_FAILED if the user may miss rows of it. */
 export async function findOutbox(database: Database): Promise<FoundOutbox> {
   const found = await database.rows<{ name: string; schema?: string | null }>(
     submitStatements(database.dialect).tables,
   );
   const own = found.find(({ name }) => name === 'lts_submit');
   const hasOldTable = found.some((each) => each !== own);
-  if (own !== undefined) return { place: own.schema ? `${database.name}/${own.schema}` : database.name, hasOldTable };
+  if (own !== undefined) {
+    await requireAllRows(database);
+    return { place: own.schema ? `${database.name}/${own.schema}` : database.name, hasOldTable };
+  }
   const advice = `add the SQL of "lts outbox schema ${database.dialect}" to its migrations${hasOldTable ? ', then run "lts outbox move"' : ''}`;
   throw new LtsError(
     'CONFIG_INVALID',

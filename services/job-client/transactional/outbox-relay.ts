@@ -4,14 +4,15 @@ import type { Logger } from '../../../shared/log/logger.js';
 import { backoffMs } from '../../../shared/time/backoff.js';
 import type { Timer } from '../../../shared/time/clock.js';
 import { outsideCaller } from './outside-caller.js';
-import { namesOf, type OutboxCounts, type RelayTable, type WaitingRow } from './relay-table.js';
-import { type Answer, type SendDeps, sendRows } from './send-rows.js';
+import { Postponements } from './postponements.js';
+import { namesOf, type OutboxCounts, type RelayTable, type SkippedRows, type WaitingRow } from './relay-table.js';
+import { type Answer, type SendDeps, sendRows, type SentPage } from './send-rows.js';
 import type { FlushResult, RelayOptions } from './types.js';
 
 /*
  * The relay of a transactional outbox. A pass reads the waiting rows page by page, submits them, and deletes those that a
  * tracker has taken. A row that is refused permanently gets an `error`, and holds up nothing. After any other answer,
- * the row stays and its group is passed over for a back-off.
+ * the row stays and is passed over for a back-off, with its group or its key (postponements.ts).
  *
  * A row has a fixed id and fixed bytes, and a repeated submit gets the first answer. So a relay may be killed or paused
  * at any point, and several may work at once: each sends a row only after the answer for the one before it in its task
@@ -32,6 +33,11 @@ const slowPollMs = 1_000;
 const maxBackoffMs = 10_000;
 const oldAfterMs = 300_000;
 const warnEveryMs = 60_000;
+const proveEveryMs = 10_000;
+/** A refused row may have names of any length. */
+const maxLoggedLength = 700;
+
+const cut = (text: string): string => text.slice(0, maxLoggedLength);
 
 export class OutboxRelay {
   readonly #deps: RelayDeps;
@@ -40,8 +46,7 @@ export class OutboxRelay {
   readonly #onClosed: () => void;
   readonly #holder = newId();
   readonly #closing = new AbortController();
-  /** Postponed groups, with the monotonic time of their next try. */
-  readonly #backoffs = new Map<string, { tries: number; until: number }>();
+  readonly #postponements: Postponements;
   /** Resolves after the last queued pass. Passes run one at a time. */
   #idle: Promise<unknown> = Promise.resolve();
   /** The flush that has not begun, which all callers until then share. */
@@ -53,6 +58,7 @@ export class OutboxRelay {
   #wantsCounts = false;
   #warnedAt = -Infinity;
   #oldRowsReadAt = -Infinity;
+  #provenAt = -Infinity;
   #closed: Promise<void> | undefined;
 
   constructor(deps: RelayDeps, table: RelayTable, options: RelayCallbacks, onClosed: () => void) {
@@ -60,6 +66,7 @@ export class OutboxRelay {
     this.#table = table;
     this.#options = options;
     this.#onClosed = onClosed;
+    this.#postponements = new Postponements(deps.clock);
     this.#timer = this.#pollAfter(0);
   }
 
@@ -67,7 +74,8 @@ export class OutboxRelay {
     return (this.#nextFlush ??= this.#enqueue(async () => {
       this.#nextFlush = undefined;
       this.#closing.signal.throwIfAborted();
-      const result = await this.#pass([], () => true);
+      await this.#proveTable();
+      const result = await this.#pass(true, () => true);
       this.#closing.signal.throwIfAborted();
       return result;
     }));
@@ -101,19 +109,19 @@ export class OutboxRelay {
     if (this.#closing.signal.aborted) return;
     let delayMs: number;
     try {
+      await this.#proveTable();
       await this.#reportOldRows();
       if (this.#wantsCounts) this.#counts = await this.#table.counts();
       this.#wantsCounts = false;
-      const now = this.#deps.clock.monotonic();
-      const skipped = [...this.#backoffs].filter(([, { until }]) => until > now).map(([group]) => group);
       if (this.#lease === 'foreign') this.#lease = 'none';
-      const { submitted, duplicates, postponed } = await this.#pass(skipped, () => this.#takeLease());
+      const { submitted, duplicates, postponed } = await this.#pass(false, () => this.#takeLease());
       // Another replica may reach the trackers, or have a valid token.
       if (postponed.length > 0 && submitted + duplicates === 0) await this.#release();
       this.#failures = 0;
       delayMs = this.#isHeldUp ? slowPollMs : pollMs;
     } catch (error) {
       this.#deps.log.error('outbox.failed', { error });
+      this.#provenAt = -Infinity;
       // Each retry would renew the lease, and keep out replicas whose queries work. The error is already logged.
       await this.#release().catch(() => undefined);
       delayMs = backoffMs(++this.#failures, pollMs, maxBackoffMs);
@@ -122,18 +130,27 @@ export class OutboxRelay {
   }
 
   get #isHeldUp(): boolean {
-    return this.#lease === 'foreign' || this.#backoffs.size > 0;
+    return this.#lease === 'foreign' || !this.#postponements.isEmpty;
+  }
+
+  async #proveTable(): Promise<void> {
+    const now = this.#deps.clock.monotonic();
+    if (now - this.#provenAt < proveEveryMs) return;
+    await this.#table.requireLive();
+    this.#provenAt = now;
   }
 
   /** Relays the rows up to the last one that waits now, so that a pass ends however many arrive. */
-  async #pass(skipped: readonly string[], mayWork: () => boolean | Promise<boolean>): Promise<FlushResult> {
+  async #pass(triesAll: boolean, mayWork: () => boolean | Promise<boolean>): Promise<FlushResult> {
     const result: FlushResult = { submitted: 0, duplicates: 0, refused: 0, postponed: [] };
     const { signal } = this.#closing;
-    const { lastSeq, ageMs } = await this.#table.peek(skipped);
+    this.#postponements.beginTries(triesAll);
+    const { lastSeq, ageMs } = await this.#table.peek(this.#postponements.skipped());
     this.#warnIfOld(ageMs);
     let first: WaitingRow | undefined;
     while (lastSeq > 0 && !signal.aborted && (await mayWork())) {
-      const rows = await this.#table.page([...skipped, ...result.postponed], lastSeq);
+      const skipped = this.#postponements.skipped();
+      const rows = await this.#table.page(skipped, lastSeq);
       if (rows[0] === undefined) break;
       if (rows[0].seq === first?.seq) {
         // A refused row may have been resent at once.
@@ -144,21 +161,27 @@ export class OutboxRelay {
         );
       }
       [first] = rows;
-      const { answers, slowGroups } = await sendRows(this.#deps, rows, signal);
+      const { answers, slowGroups } = await this.#send(rows, skipped);
       await this.#settle(answers, result);
-      if (slowGroups.length > 0) await this.#relayOthers([...skipped, ...result.postponed, ...slowGroups], result);
+      if (slowGroups.length > 0) await this.#relayOthers(slowGroups, result);
     }
-    for (const group of this.#backoffs.keys())
-      if (!skipped.includes(group) && !result.postponed.includes(group)) this.#backoffs.delete(group);
+    this.#postponements.endTries();
     return result;
   }
 
   /** Relays one page of the other groups. The rows of one key go one by one, and thousands of them take many seconds. */
-  async #relayOthers(skipped: readonly string[], result: FlushResult): Promise<void> {
+  async #relayOthers(slowGroups: readonly string[], result: FlushResult): Promise<void> {
+    const { groups, seqs } = this.#postponements.skipped();
+    const skipped = { groups: [...groups, ...slowGroups], seqs };
     const { lastSeq } = await this.#table.peek(skipped);
     const rows = lastSeq > 0 ? await this.#table.page(skipped, lastSeq) : [];
-    const { answers } = await sendRows(this.#deps, rows, this.#closing.signal);
+    const { answers } = await this.#send(rows, skipped);
     await this.#settle(answers, result);
+  }
+
+  #send(page: readonly WaitingRow[], skipped: SkippedRows): Promise<SentPage> {
+    this.#postponements.forgetRead(page, skipped);
+    return sendRows(this.#deps, page, this.#postponements, this.#closing.signal);
   }
 
   async #settle(answers: readonly Answer[], result: FlushResult): Promise<void> {
@@ -166,7 +189,7 @@ export class OutboxRelay {
     const taken: WaitingRow[] = [];
     for (const answer of answers) {
       const names = namesOf(answer.row);
-      const fields = { instanceId: names.instance_id, group: names.node_group, taskId: names.task_id };
+      const fields = { instanceId: cut(names.instance_id), group: names.node_group, taskId: cut(names.task_id) };
       if (answer.kind === 'accepted') {
         result.submitted++;
         taken.push(answer.row);
@@ -177,23 +200,16 @@ export class OutboxRelay {
         log.warn('outbox.duplicate', { ...fields, waiting: answer.existingId });
         void this.#report(this.#options.onDuplicate, { ...names, existing_instance_id: answer.existingId });
       } else if (answer.kind === 'postponed') {
-        this.#postpone(names.node_group, answer.error, result);
+        const { error: why, tries } = answer;
+        if (!result.postponed.includes(names.node_group)) result.postponed.push(names.node_group);
+        if (tries !== undefined) log.warn('outbox.postponed', { group: names.node_group, why, tries });
       } else if (await this.#table.refuse(answer.row, answer.error)) {
         result.refused++;
-        log.error('outbox.refused', { ...fields, seq: String(answer.row.seq), why: answer.error });
+        log.error('outbox.refused', { ...fields, seq: String(answer.row.seq), why: cut(answer.error) });
         void this.#report(this.#options.onRefused, { ...names, error: answer.error });
       }
     }
     await this.#table.remove(taken);
-  }
-
-  #postpone(group: string, why: string, { postponed }: FlushResult): void {
-    if (postponed.includes(group)) return;
-    postponed.push(group);
-    const tries = (this.#backoffs.get(group)?.tries ?? 0) + 1;
-    const delayMs = backoffMs(tries, slowPollMs / 2, maxBackoffMs);
-    this.#backoffs.set(group, { tries, until: this.#deps.clock.monotonic() + delayMs });
-    this.#deps.log.warn('outbox.postponed', { group, why, tries });
   }
 
   /** Calls the application. No pass waits for that, because the callback may itself wait for a flush. */

@@ -15,12 +15,20 @@ export interface WaitingRow extends RowKey, OutboxRow {
 
 export type OutboxCounts = Omit<OutboxStatus, 'refusedRows'>;
 
+/** The rows that a read leaves out: those of some groups, and those with some numbers. */
+export interface SkippedRows {
+  groups: readonly string[];
+  seqs: readonly number[];
+}
+
 /** A table whose rows a relay submits. Each row must yield the same id and the same bytes whenever it is read. */
 export interface RelayTable {
-  /** Returns the last waiting `seq` outside some groups (0 if there is none), and the age of the first waiting row. */
-  peek(skippedGroups: readonly string[]): Promise<{ lastSeq: number; ageMs: number }>;
-  /** Returns the first waiting rows outside some groups. There is no cursor, because a lower `seq` may commit later. */
-  page(skippedGroups: readonly string[], lastSeq: number): Promise<readonly WaitingRow[]>;
+  /** Throws OUTBOX_FAILED unless this is the table into which the application inserts, with all its rows. */
+  requireLive(): Promise<void>;
+  /** Returns the last waiting `seq` that is not skipped (0 if there is none), and the age of the first waiting row. */
+  peek(skipped: SkippedRows): Promise<{ lastSeq: number; ageMs: number }>;
+  /** Returns the first waiting rows that are not skipped. There is no cursor, because a lower `seq` may commit later. */
+  page(skipped: SkippedRows, lastSeq: number): Promise<readonly WaitingRow[]>;
   /** Deletes rows of `page`. */
   remove(rows: readonly WaitingRow[]): Promise<void>;
   /** Marks a row of `page` as refused. Returns false if another relay has marked or deleted it. */

@@ -75,6 +75,7 @@ export class Relays {
 }
 
 async function statusOf(table: SubmitTable): Promise<OutboxStatus> {
+  await table.requireAllRows();
   const status: OutboxStatus = { ...(await table.counts()), refusedRows: [] };
   if (status.refused === 0) return status;
   for await (const { seq: _seq, ...row } of table.refusedRows())

@@ -7,6 +7,7 @@ import { callOwner, type CallDeps } from '../discover/call-owner.js';
 import type { PendingJob } from '../submit/pending-job.js';
 import { rejected, sendBatch } from '../submit/send-batch.js';
 import { ResultList } from '../submit/submitter.js';
+import type { Postponements } from './postponements.js';
 import type { WaitingRow } from './relay-table.js';
 
 export interface SendDeps extends CallDeps {
@@ -20,12 +21,16 @@ export interface SendDeps extends CallDeps {
 export type Answer = { row: WaitingRow } & (
   | { kind: 'accepted' }
   | { kind: 'duplicate'; existingId: string }
-  | { kind: 'refused' | 'postponed'; error: string }
+  | { kind: 'refused'; error: string }
+  /** `tries` is set for the first refusal in a try of the group. */
+  | { kind: 'postponed'; error: string; isFull?: boolean; tries?: number | undefined }
 );
 
 interface Outgoing {
   row: WaitingRow;
   bytes: Buffer;
+  /** The task and the key, which a full backlog holds. Rows without a key share one, since it refuses them all. */
+  lanes: readonly string[];
 }
 
 /** The answers for a page, and the groups that have needed many calls in a row for it. */
@@ -39,10 +44,15 @@ const slowRounds = 50;
 
 /**
  * Sends the rows of a page. Groups do not wait for each other. Within a group, a row goes only after the answers for the
- * earlier rows of its task and its key. Rows get no answer if their group is postponed before their turn, or after the
- * signal.
+ * earlier rows of its task and its key. Rows get no answer if their group, task or key is postponed before their turn, or
+ * after the signal.
  */
-export async function sendRows(deps: SendDeps, rows: readonly WaitingRow[], signal: AbortSignal): Promise<SentPage> {
+export async function sendRows(
+  deps: SendDeps,
+  rows: readonly WaitingRow[],
+  postponements: Postponements,
+  signal: AbortSignal,
+): Promise<SentPage> {
   const answers: Answer[] = [];
   const roundsByGroup = new Map<string, Outgoing[][]>();
   /** Number of rounds that each task and key has used. */
@@ -54,21 +64,28 @@ export async function sendRows(deps: SendDeps, rows: readonly WaitingRow[], sign
       for (const key of keys) usedRounds.set(key, round + 1);
       const rounds = roundsByGroup.get(row.node_group) ?? [];
       roundsByGroup.set(row.node_group, rounds);
-      (rounds[round] ??= []).push({ row, bytes });
+      (rounds[round] ??= []).push({ row, bytes, lanes: keys.length > 1 ? keys : [...keys, 'no key'] });
     } catch (error) {
       answers.push({ row, kind: 'refused', error: errorText(toLtsError(error)) });
     }
   }
-  const sendGroup = async (rounds: Outgoing[][]): Promise<void> => {
+  const slowGroups: string[] = [];
+  const sendGroup = async ([group, rounds]: [string, Outgoing[][]]): Promise<void> => {
+    let calls = 0;
     for (const round of rounds) {
       if (signal.aborted) return;
-      const answered = await sendRound(deps, round);
+      const free = round.filter(({ row, lanes }) => !postponements.holdIfBehind(row, lanes));
+      if (free.length === 0) continue;
+      if (++calls === slowRounds) slowGroups.push(group);
+      const answered = await sendRound(deps, free);
+      for (const [at, answer] of answered.entries())
+        if (answer.kind === 'postponed')
+          answer.tries = postponements.postpone(answer.row, answer.isFull ? free[at]?.lanes : undefined);
       answers.push(...answered);
-      if (answered.some(({ kind }) => kind === 'postponed')) return;
+      if (answered.some((answer) => answer.kind === 'postponed' && !answer.isFull)) return;
     }
   };
-  await Promise.all([...roundsByGroup.values()].map(sendGroup));
-  const slowGroups = [...roundsByGroup].flatMap(([group, rounds]) => (rounds.length >= slowRounds ? group : []));
+  await Promise.all(Array.from(roundsByGroup, sendGroup));
   return { answers, slowGroups };
 }
 
@@ -127,9 +144,10 @@ function toAnswer(row: WaitingRow, result: SubmitResult__Output): Answer {
     return { row, kind: 'duplicate', existingId: result.existing_instance_id };
   // Only a tracker's answer lets a row go.
   if (outcome !== 'SUBMIT_OUTCOME_REJECTED') return { row, kind: 'postponed', error: `${outcome}: ${message}` };
+  const error = errorText({ reason, message });
   // An expired token says nothing about the row.
-  const kind = result.may_repeat || reason === 'TOKEN_INVALID' ? 'postponed' : 'refused';
-  return { row, kind, error: errorText({ reason, message }) };
+  if (!result.may_repeat && reason !== 'TOKEN_INVALID') return { row, kind: 'refused', error };
+  return { row, kind: 'postponed', error, isFull: reason === 'BACKLOG_FULL' };
 }
 
 /**

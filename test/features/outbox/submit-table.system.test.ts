@@ -183,6 +183,44 @@ describe.each(kinds)('the table lts_submit on %s', (kind) => {
     expect(urgent.created_at).toBeLessThan(later.created_at);
   });
 
+  it('lets other keys pass those that a full backlog refuses, and keeps the order of keys and tasks', async () => {
+    const full = `full-${kind}`;
+    const limit = (backlog: number): Promise<unknown> =>
+      lts([
+        'queue',
+        'limit',
+        full,
+        '--backlog',
+        String(backlog),
+        '--key-in-order',
+        '--target',
+        cluster.addresses.join(),
+      ]);
+    await limit(100);
+    await client.submitMany(
+      Array.from({ length: 100 }, (_, at) => ({ node_group: full, task_id: `old-${at}`, limit_key: 'big' })),
+    );
+    const add = (job: object): Promise<unknown> => db.run(insertSql, full, JSON.stringify(job));
+    // More rows than a page has.
+    const texts = Array.from({ length: 520 }, (_, at) => `big ${at}`);
+    await db.run('BEGIN');
+    for (const text of texts) await add({ task_id: text.replace(' ', '-'), limit_key: 'big', payload_text: text });
+    await add({ payload_text: 'no key' });
+    await add({ task_id: 'big-519', limit_key: 'same task' });
+    await add({ task_id: 'small', limit_key: 'small' });
+    await db.run('COMMIT');
+    const waiting = async (): Promise<number> => (await db.run('SELECT seq FROM lts_submit')).length;
+    await eventually(async () => (await waiting()) === texts.length + 2);
+    expect((await client.get({ node_group: full, task_id: 'small' })).job?.limit_key).toBe('small');
+
+    await limit(1_000);
+    await relayed();
+    const { payloads, stop } = await startRecorder(cluster.addresses, full);
+    onTestFinished(stop);
+    await eventually(() => payloads.includes('big 519') && payloads.includes('no key'));
+    expect(payloads.filter((text) => text.startsWith('big'))).toEqual(texts);
+  });
+
   it.skipIf(kind !== 'postgres')(
     'deletes the other rows while a transaction locks one, and runs each once',
     async () => {

@@ -12,7 +12,11 @@ it.each([
   ['mysql+pymysql://shop@db/shop?charset=utf8mb4&sslmode=verify-full', 'mysql', 'db:3306/shop'],
   ['mysql://shop@10.0.0.7/shop?sslmode=no-verify', 'mysql', '10.0.0.7:3306/shop'],
   ['sqlite:data/订单 1.db', 'sqlite', resolve('data/订单 1.db')],
-  ['sqlite:///var/shop.db', 'sqlite', resolve('/var/shop.db')],
+  ['sqlite:/var/shop.db', 'sqlite', resolve('/var/shop.db')],
+  ['sqlite:///app.db', 'sqlite', resolve('app.db')],
+  ['sqlite+pysqlite:////var/shop.db', 'sqlite', resolve('/var/shop.db')],
+  ['postgresql+psycopg://shop:s3cret@/shop?host=/cloudsql/a:b:c', 'postgres', '/cloudsql/a:b:c:5432/shop'],
+  ['postgres://shop:s3cret@one,two:6432/shop?sslrootcert=system', 'postgres', 'one:5432,two:6432/shop'],
 ])('names %s without its password', (url, dialect, name) => {
   expect(readAddress(url)).toMatchObject({ dialect, name });
 });
@@ -22,7 +26,9 @@ it.each([
   ['postgres://shop:12/s3cret@db/shop', /escape special characters/],
   ['postgres://shop:12#s3cret@db/shop', /escape special characters/],
   ['mysql://shop:s3cret%@db/shop', /escape special characters/],
-  ['postgres://shop:s3cret@one:5432,two:5432/shop', /give one host/],
+  ['mysql://shop:s3cret@one:3306,two:3306/shop', /give one host/],
+  ['postgres://shop:s3cret@db/shop?sslmode=requir', /not valid: sslmode is "requir"/],
+  ['postgres://shop:s3cret@db', /names no database/],
   ['mysql://shop:s3cret@10.0.0.7/shop?sslmode=verify-full', /host name/],
   ['mysql://shop:s3cret@[::1]/shop?sslrootcert=ca.pem', /host name/],
   ['mysql://shop:s3cret@db', /names no database/],

@@ -1,6 +1,11 @@
 import { isIP } from 'node:net';
 import { resolve } from 'node:path';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
+import {
+  InvalidAddress,
+  type PostgresAddress,
+  readAddress as readPostgres,
+} from '../../../../shared/postgres/address.js';
 
 export type Dialect = 'postgres' | 'mysql' | 'sqlite';
 
@@ -14,11 +19,16 @@ export const dialectsByName = {
 } as const satisfies Record<string, Dialect>;
 
 /** The address of an application's database. `name` has no password, so messages may show it. */
-export type DatabaseAddress = { name: string } & ({ dialect: 'sqlite' } | { dialect: 'postgres' | 'mysql'; url: URL });
+export type DatabaseAddress = { name: string } & (
+  | { dialect: 'sqlite' }
+  | { dialect: 'mysql'; url: URL }
+  | { dialect: 'postgres'; server: PostgresAddress }
+);
 
 export const addressForms = 'postgres://user@host/database, mysql://user@host/database or sqlite:FILE';
 
-const defaultPorts = { postgres: 5432, mysql: 3306 };
+const escapeAdvice = 'escape special characters of the user and the password, such as %40 for @';
+const noDatabase = `it names no database; give ${addressForms}`;
 const mysqlParameters: Readonly<Record<string, RegExp>> = {
   sslmode: /^(disable|no-verify|verify-full)$/,
   sslrootcert: /./,
@@ -31,18 +41,33 @@ const mysqlParameters: Readonly<Record<string, RegExp>> = {
 export function readAddress(given: string): DatabaseAddress {
   // SQLAlchemy names its driver in the scheme.
   const text = given.replace(/^(\w+)\+\w+:\/\//, '$1://');
-  const file = /^sqlite:(?:\/\/)?(.+)$/.exec(text)?.[1];
+  // As for SQLAlchemy, sqlite:///shop.db is relative, and sqlite:////var/shop.db is absolute.
+  const file = /^sqlite:(?:\/\/\/?)?(.+)$/.exec(text)?.[1];
   if (file !== undefined) return { dialect: 'sqlite', name: resolve(file) };
   const scheme = /^(postgres|postgresql|mysql|mariadb):\/\//.exec(text)?.[1];
   if (scheme === undefined) throw invalid(`give ${addressForms}`);
-  const dialect = scheme.startsWith('postgres') ? 'postgres' : 'mysql';
-  const url = URL.canParse(text) ? new URL(text) : undefined;
   // With an unescaped character in the password, a part of it would count as the host or the database, and be shown.
-  if (url === undefined || /[@#]/.test(url.pathname + url.search + url.hash) || /%(?![\da-f]{2})/i.test(text))
-    throw invalid('give one host, and escape special characters of the user and the password, such as %40 for @');
-  if (url.pathname.length <= 1) throw invalid(`it names no database; give ${addressForms}`);
-  if (dialect === 'mysql') checkMysqlParameters(url);
-  return { dialect, url, name: `${url.hostname}:${url.port || defaultPorts[dialect]}${url.pathname}` };
+  if (/^\w+:\/\/[^/?]*[/?].*@|#|%(?![\da-f]{2})/is.test(text)) throw invalid(escapeAdvice);
+  return scheme.startsWith('postgres') ? postgresAddress(text) : mysqlAddress(text);
+}
+
+function postgresAddress(text: string): DatabaseAddress {
+  try {
+    const server = readPostgres(text);
+    if (server.database === '') throw invalid(noDatabase);
+    const hosts = server.hosts.map(({ host, port }) => `${isIP(host) === 6 ? `[${host}]` : host}:${port || 5432}`);
+    return { dialect: 'postgres', server, name: `${hosts.join()}/${encodeURI(server.database)}` };
+  } catch (error) {
+    throw error instanceof InvalidAddress ? invalid(error.problem.replace(/^ /, 'it ').replace(/^: /, '')) : error;
+  }
+}
+
+function mysqlAddress(text: string): DatabaseAddress {
+  const url = URL.parse(text);
+  if (url === null) throw invalid(`give one host, and ${escapeAdvice}`);
+  if (url.pathname.length <= 1) throw invalid(noDatabase);
+  checkMysqlParameters(url);
+  return { dialect: 'mysql', url, name: `${url.hostname}:${url.port || 3306}${url.pathname}` };
 }
 
 /** A parameter of another driver, such as useSSL, must not be ignored silently. */

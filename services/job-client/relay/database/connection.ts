@@ -1,5 +1,7 @@
 import type { Dialect } from './address.js';
 
+export const connectTimeoutMs = 10_000;
+
 export interface Result {
   rows: unknown[];
   /** Number of rows that the statement has inserted, changed or deleted. */
@@ -9,6 +11,8 @@ export interface Result {
 /** A connection on which each statement is a transaction that sees only committed rows. */
 export interface Connection {
   run(sql: string, values: readonly string[]): Promise<Result>;
+  /** Ends an idle connection in the way that leaves no warning in the server's log. Never rejects. */
+  close(): Promise<void>;
   /** Ends the connection at once. */
   destroy(): void;
 }

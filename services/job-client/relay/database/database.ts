@@ -3,11 +3,13 @@ import { LtsError, messageOf } from '../../../../shared/errors/lts-error.js';
 import { type Clock, systemClock } from '../../../../shared/time/clock.js';
 import { withDeadline } from '../../../../shared/time/deadline.js';
 import { type DatabaseAddress, type Dialect, readAddress } from './address.js';
-import type { Connection, Result } from './connection.js';
+import { type Connection, connectTimeoutMs, type Result } from './connection.js';
 import { connect, isLocked } from './drivers.js';
 
 const statementTimeoutMs = 30_000;
 const lockRetryMs = 10;
+/** Age at which a connection is replaced, since its address may lead to another server by then. */
+const renewAfterMs = 60_000;
 
 /** The database of an application. It runs one statement at a time, and connects again after a failure. */
 export class Database {
@@ -20,6 +22,8 @@ export class Database {
   #connection: Promise<Connection> | undefined;
   /** Resolves after the last queued statement. */
   #idle: Promise<unknown> = Promise.resolve();
+  /** Monotonic time from which the next statement takes a new connection. */
+  #renewAt = 0;
   #isClosed = false;
 
   /** Connects at the first statement. Throws CONFIG_INVALID for an unusable URL or file. */
@@ -40,6 +44,11 @@ export class Database {
     return (await this.#enqueue(sql, values)).changes;
   }
 
+  /** Lets the next statement connect again. */
+  renew(): void {
+    this.#renewAt = 0;
+  }
+
   /** Ends the connection. Statements that have not ended fail. */
   close(): void {
     this.#isClosed = true;
@@ -54,7 +63,12 @@ export class Database {
 
   async #run(sql: string, values: readonly string[]): Promise<Result> {
     try {
+      if (this.#connection !== undefined && this.dialect !== 'sqlite' && this.#clock.monotonic() >= this.#renewAt) {
+        await withDeadline((await this.#connection).close(), connectTimeoutMs, 'closing a connection', this.#clock);
+        this.#connection = undefined;
+      }
       if (this.#isClosed) throw new Error('the connection is closed');
+      if (this.#connection === undefined) this.#renewAt = this.#clock.monotonic() + renewAfterMs;
       this.#connection ??= connect(this.#address, this.#readPassword());
       const result = this.#connection.then((connection) => this.#runWhenUnlocked(connection, sql, values));
       return await withDeadline(result, statementTimeoutMs, 'a statement', this.#clock);

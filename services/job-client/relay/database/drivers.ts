@@ -2,42 +2,25 @@
 import { readFileSync } from 'node:fs';
 import type { Connection as MysqlConnection } from 'mysql2/promise';
 import type { DatabaseAddress } from './address.js';
-import type { Connection } from './connection.js';
+import { type Connection, connectTimeoutMs } from './connection.js';
 import { openSqlite } from './sqlite-connection.js';
-
-const connectTimeoutMs = 10_000;
-const applicationName = 'lts-relay';
 
 /** @param password replaces that of the URL */
 export async function connect(address: DatabaseAddress, password: string | undefined): Promise<Connection> {
   if (address.dialect === 'sqlite') return openSqlite(address.name);
+  if (address.dialect === 'postgres') {
+    const parameters = new Map(address.server.parameters);
+    if (password !== undefined) parameters.set('password', password);
+    return (await import('./postgres-connection.js')).connectPostgres({ ...address.server, parameters });
+  }
   const url = new URL(address.url);
   if (password !== undefined) url.password = encodeURIComponent(password);
-  return address.dialect === 'postgres' ? connectPostgres(url) : connectMysql(url);
+  return connectMysql(url);
 }
 
 /** Whether SQLite has refused a statement because another connection has a lock. */
 export function isLocked(error: unknown): boolean {
   return String((error as { code?: unknown } | undefined)?.code).startsWith('SQLITE_BUSY');
-}
-
-async function connectPostgres(url: URL): Promise<Connection> {
-  const { default: pg } = await import('pg');
-  const client = new pg.Client({
-    connectionString: url.href,
-    connectionTimeoutMillis: connectTimeoutMs,
-    fallback_application_name: applicationName,
-  });
-  // The next statement fails on a lost connection, and reports that.
-  client.on('error', () => undefined);
-  await client.connect();
-  return {
-    async run(sql, values) {
-      const { rows, rowCount } = await client.query(sql, [...values]);
-      return { rows, changes: rowCount ?? 0 };
-    },
-    destroy: () => void client.end().catch(() => undefined),
-  };
 }
 
 /** Without an sslmode, it uses TLS if the server has it, as MySQL's own client does. MySQL 8 accepts no password without. */
@@ -85,6 +68,7 @@ async function connectMysql(url: URL): Promise<Connection> {
       const [result] = await connection.execute(sql, [...values]);
       return Array.isArray(result) ? { rows: result, changes: 0 } : { rows: [], changes: result.affectedRows };
     },
+    close: () => connection.end().catch(() => undefined),
     destroy: () => connection.destroy(),
   };
 }

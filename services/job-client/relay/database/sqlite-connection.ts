@@ -14,7 +14,7 @@ export type SqliteReply = { result: Result } | { message: string; code: unknown 
 
 const endedText = 'the process that has the file open has ended';
 
-/** The file is opened by the first statement, which fails if that is not possible. */
+/** The file is opened by each statement, which fails if that is not possible. */
 export function openSqlite(file: string): Connection {
   const child = fork(new URL('sqlite-process.js', import.meta.url), [file], {
     // The options of the application's command, such as its debugger, are not for this process.
@@ -34,6 +34,9 @@ export function openSqlite(file: string): Connection {
     if ('result' in reply) statement?.resolve(reply.result);
     else statement?.reject(Object.assign(new Error(reply.message), { code: reply.code }));
   });
+  const destroy = (): void => {
+    if (child.connected) child.disconnect();
+  };
   return {
     run(sql, values) {
       if (!child.connected) return Promise.reject(new Error(endedText));
@@ -42,8 +45,7 @@ export function openSqlite(file: string): Connection {
       child.send({ sql, values } satisfies SqliteRequest);
       return statement.promise;
     },
-    destroy() {
-      if (child.connected) child.disconnect();
-    },
+    close: async () => destroy(),
+    destroy,
   };
 }
