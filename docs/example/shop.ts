@@ -33,12 +33,13 @@ export async function openShop(db: Database, client: JobClient) {
   client.relay({ dialect: 'sqlite', query: (sql, values) => db.prepare(sql).all(values) });
   await client.limits.setGroup({ node_group: 'shop', key_max_running: 1 });
   await client.apply({ owner: 'shop', revision: 1, jobs: [report.job(null)] });
+  const place = db.transaction((order: Order) => {
+    const enqueue = db.prepare('INSERT INTO lts_submit (node_group, job) VALUES (:node_group, :job)');
+    for (const job of [mail.job(order), invoiceOf(order)]) enqueue.run(outboxRow(job));
+    db.prepare('INSERT INTO orders VALUES (:id, :customer, :cents)').run(order);
+  });
   return {
-    place: db.transaction((order: Order) => {
-      const enqueue = db.prepare('INSERT INTO lts_submit (node_group, job) VALUES (:node_group, :job)');
-      for (const job of [mail.job(order), invoiceOf(order)]) enqueue.run(outboxRow(job));
-      db.prepare('INSERT INTO orders VALUES (:id, :customer, :cents)').run(order);
-    }).immediate,
+    place: (order: Order) => place.immediate(order),
     approve: (id: number) =>
       client.workflows.approve({ task_id: `check-${id}`, node_group: 'shop' }, { step: 'check' }),
   };

@@ -103,7 +103,9 @@ it.each(['DELETE', 'WAL'])(
     await db.close();
     renameSync(`${file}.restored`, file);
     const restored = await openSession(url);
-    onTestFinished(async () => void (await restored.close()));
+    onTestFinished(async () => {
+      await restored.close();
+    });
     await isRelayed(restored, `after ${mode}`);
     expect(await restored.run('PRAGMA integrity_check')).toEqual([{ integrity_check: 'ok' }]);
   },

@@ -28,7 +28,9 @@ async function openShop(kind: DatabaseKind, setting: string): Promise<{ url: str
   onTestFinished(() => database.stop());
   const open = async (): Promise<Session> => {
     const session = await openSession(database.url);
-    onTestFinished(async () => void (await session.close()));
+    onTestFinished(async () => {
+      await session.close();
+    });
     return session;
   };
   const db = await open();

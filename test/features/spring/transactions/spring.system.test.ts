@@ -178,5 +178,5 @@ it('submitInTransaction checks a job as the scheduler does, and the job runs onl
     'after-inner': 'ok',
   });
   for (const task of ['before-commit', 'new-after-commit', 'after-inner'])
-    expect(await outcomeOf(task), task).toBe('SUCCEEDED [1]');
+    expect.soft(await outcomeOf(task), task).toBe('SUCCEEDED [1]');
 });

@@ -103,14 +103,13 @@ export class Connection {
   static async make(options: ConnectionOptions, clock: Clock, check?: Check): Promise<Connection> {
     const address = readAddress(options.url);
     const { hosts } = address;
+    const prepare: Check = async (made) => {
+      await (check ?? (hosts.length > 1 ? requireWritable : undefined))?.(made);
+      made.timeline = await timelineOf(made, made.#server);
+      if (made.timeline !== undefined) noteTimeline(made.timeline);
+    };
     const connect = (host: PostgresHost): Promise<Connection> =>
-      withOfferedTls(address, host, (chosen) =>
-        Connection.#connect(options, chosen, host, clock, async (made) => {
-          await (check ?? (hosts.length > 1 ? requireWritable : undefined))?.(made);
-          made.timeline = await timelineOf(made, made.#server);
-          if (made.timeline !== undefined) noteTimeline(made.timeline);
-        }),
-      );
+      withOfferedTls(address, host, (chosen) => Connection.#connect(options, chosen, host, clock, prepare));
     return choosePrimary(serverName(options.url), hosts.map(connect), clock, options.acceptsFormer);
   }
 
