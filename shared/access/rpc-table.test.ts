@@ -21,8 +21,8 @@ it('has each field of a request that looks like a group or a flag of a dry run i
       field === 'dry_run' || (scope !== 'cluster' && /groups?$/.test(field));
     return fields.filter((field) => needsColumn(field) && !named.includes(field)).map((field) => `${name} ${field}`);
   });
-  // The handler of this stream checks the group.
-  expect(forgotten).toEqual(['FeedbackService/WatchResults submit_node_group']);
+  // The handlers of these two check the groups.
+  expect(forgotten).toEqual(['FeedbackService/WatchResults submit_node_group', 'AdminService/ReportRelay node_groups']);
 });
 
 it('names a field for several groups wherever a response has sums, which the guard cannot filter', () => {
