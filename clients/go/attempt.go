@@ -46,6 +46,7 @@ type Attempt struct {
 	// journalCalls is nil in a job of NewTestJob, and durable unless the handler is one of HandleDurable.
 	journalCalls *journalCalls
 	durable      atomic.Pointer[durableRun]
+	isMarkedDone atomic.Bool
 
 	mutex                            sync.Mutex
 	saves                            int64
@@ -80,6 +81,10 @@ func (a *Attempt) SetResult(value any) {
 	defer a.mutex.Unlock()
 	a.result = text
 }
+
+// MarkDone says that the work is complete: nil is then a success, also after the end of the handler's context.
+// A durable step calls MarkStepDone instead.
+func (a *Attempt) MarkDone() { a.isMarkedDone.Store(true) }
 
 // Result returns the text of the last SetResult.
 func (a *Attempt) Result() string {

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -101,6 +102,14 @@ func RunStep[T any](
 	return result, nil
 }
 
+// MarkStepDone says that the work of the step with this context is complete: nil is then a success, also after its
+// Timeout or a stop of the attempt.
+func MarkStepDone(ctx context.Context) {
+	if scope, _ := ctx.Value(scopeKey{}).(durableScope); scope.isMarkedDone != nil {
+		scope.isMarkedDone.Store(true)
+	}
+}
+
 // Undoes marks a step of RunStep that takes back earlier work, as a refund does. Once it has run, code that goes on
 // without it fails the run.
 func Undoes() Option { return func(j *ltspb.Job) { j.Workflow = undoesMark } }
@@ -152,8 +161,9 @@ type scopeKey struct{}
 
 // durableScope is the value of scopeKey in a context. It has the name of the step that was given this context, if any.
 type durableScope struct {
-	run  *durableRun
-	step string
+	run          *durableRun
+	step         string
+	isMarkedDone *atomic.Bool
 }
 
 // durableRun is one attempt of a durable handler.
@@ -229,16 +239,26 @@ func (r *durableRun) step(ctx context.Context, name string, options []Option, wo
 	}
 	err = r.Run(ctx, name, func() error {
 		began := time.Now()
-		item := tryStep(context.WithValue(ctx, scopeKey{}, durableScope{r, name}), work, answer.Key, settings)
+		item := tryStep(ctx, durableScope{r, name, &atomic.Bool{}}, work, answer.Key, settings)
 		// A cancel has probably caused the error, as when a sibling in an errgroup has failed. An error at a deadline of the
 		// caller counts, or else a replay would run the step again after its compensation.
-		if failure := item.GetError(); failure != nil && !failure.HasRun && ctx.Err() == context.Canceled {
+		if failure := item.GetError(); failure != nil && !failure.HasRun && (ctx.Err() == context.Canceled || r.isStopped()) {
 			return r.Interruption(ctx)
 		}
 		result, item.Undoes = item.GetResult().GetJson(), settings.Workflow == undoesMark
 		return r.record(name, item, began)
 	})
 	return result, err
+}
+
+// isStopped reports whether the context of the handler has ended.
+func (r *durableRun) isStopped() bool {
+	select {
+	case <-r.done:
+		return true
+	default:
+		return false
+	}
 }
 
 // runParts stores the wait as a step, so that a retry knows which steps have followed failed parts. Each attempt gives
@@ -353,18 +373,23 @@ func stepSettings(options []Option) (*ltspb.Job, error) {
 }
 
 // tryStep calls the work once, and returns its report.
-func tryStep(ctx context.Context, work stepWork, key string, settings *ltspb.Job) *ltspb.StepItem {
+func tryStep(ctx context.Context, scope durableScope, work stepWork, key string, settings *ltspb.Job) *ltspb.StepItem {
+	ctx = context.WithValue(ctx, scopeKey{}, scope)
 	timeout := time.Duration(settings.ExecutionTimeout) * time.Millisecond
 	if timeout > 0 {
 		var release context.CancelFunc
 		ctx, release = context.WithTimeoutCause(ctx, timeout, errStepTimeout)
 		defer release()
+		defer scope.run.attempt.journalCalls.limitStep(scope.step, timeout).Stop()
 	}
 	var value any
 	err := recovering(func() (err error) {
 		value, err = work(ctx, key)
 		return err
 	})
+	if err == nil && (context.Cause(ctx) == errStepTimeout || scope.run.isStopped()) && !scope.isMarkedDone.Load() {
+		err = errStepNotMarkedDone
+	}
 	if err == nil {
 		return resultItem(value)
 	}

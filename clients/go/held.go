@@ -84,6 +84,8 @@ func (h *heldAttempt) perform(handler Handler) *ltspb.EndTaskRequest {
 	stop := context.Cause(h.ctx)
 	if stop == errPartsLost {
 		err = cmp.Or(err, stop)
+	} else if stop != nil && !h.attempt.isMarkedDone.Load() {
+		err = cmp.Or(err, errNotMarkedDone)
 	}
 	if err == nil && stop == nil || isSleep(err) {
 		err = cmp.Or(h.parts.awaitEarlierParts(h.ctx), err)
@@ -94,10 +96,6 @@ func (h *heldAttempt) perform(handler Handler) *ltspb.EndTaskRequest {
 	}
 	if err != nil {
 		return h.failed(err)
-	}
-	if stop != nil {
-		h.attempt.Logger.Warn("lts: the handler has returned nil after the end of its context, which is a success; "+
-			"return ctx.Err() for unfinished work", "cause", stop)
 	}
 	return &ltspb.EndTaskRequest{Outcome: ltspb.AttemptOutcome_ATTEMPT_OUTCOME_SUCCESS, Message: h.attempt.Result()}
 }
@@ -179,6 +177,21 @@ func (c *journalCalls) call(ctx context.Context, method string, request, reply p
 	return err
 }
 
+// limitStep fails the run if a step goes on long after its timeout, unless the returned timer is stopped before.
+func (c *journalCalls) limitStep(name string, timeout time.Duration) *time.Timer {
+	wait := c.session.stopWaitAfter(timeout)
+	return time.AfterFunc(timeout+wait, func() {
+		err := DoNotRetry(fmt.Errorf("step %s still runs %v after its timeout, so its outcome is unknown; pass its context on", name, wait))
+		_ = c.held.attempt.durable.Load().Fail(err)
+		c.session.post(func() { c.session.finish(c.held, c.held.failed(err)) })
+	})
+}
+
+// stopWaitAfter returns the time that code with this timeout gets after the end of its context.
+func (s *session) stopWaitAfter(timeout time.Duration) time.Duration {
+	return cmp.Or(s.StopWait, max(timeout, time.Minute))
+}
+
 // isLeaseOver is true a little early, so that the handler has stopped before the next attempt begins.
 func (s *session) isLeaseOver(h *heldAttempt) bool {
 	return time.Since(h.renewedAt) > s.Lease-min(s.Lease/5, 5*time.Second)
@@ -200,7 +213,7 @@ func (s *session) supervise(h *heldAttempt) {
 		h.log.Warn("lts: the handler still runs 5 s after the end of its context", "cause", stop)
 	}
 	// At a shutdown, the job must not go to another worker before this process has ended.
-	if stop != ErrShutdown && time.Since(h.stoppedAt) > cmp.Or(s.StopWait, max(h.timeout, time.Minute)) {
+	if stop != ErrShutdown && time.Since(h.stoppedAt) > s.stopWaitAfter(h.timeout) {
 		s.finish(h, h.failed(errors.New("the handler ignores its context, and may still be running")))
 	}
 }

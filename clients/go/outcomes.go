@@ -18,6 +18,12 @@ var (
 	ErrShutdown  = errors.New("the worker shuts down")
 )
 
+// These errors stand for the nil of code that may have left its work undone.
+var (
+	errNotMarkedDone     = errors.New("the handler has returned nil; if its work is complete, call job.MarkDone()")
+	errStepNotMarkedDone = errors.New("the step has returned nil; if its work is complete, call lts.MarkStepDone(ctx)")
+)
+
 const maxDelay = 366 * 24 * time.Hour
 
 type outcomeError struct {

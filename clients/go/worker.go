@@ -23,7 +23,8 @@ type WorkerOptions struct {
 	// Grace is the time from the end of Run's context to the end of the handlers' contexts. The default is 10 s.
 	Grace time.Duration
 	// StopWait is the time that a handler gets after the end of its context. Then its attempt ends without it.
-	// The default is 60 s, or outside a shutdown the job's timeout if that is longer.
+	// The default is 60 s, or outside a shutdown the job's timeout if that is longer. A durable step gets the same after
+	// its Timeout, and then fails the run.
 	StopWait time.Duration
 	// Shards declares that all handlers honour Attempt.Shard. Without it, the worker gets no shards.
 	Shards bool

@@ -136,7 +136,7 @@ export const taskTrackerSettings = defineSettings(
     stopWait: {
       schema: duration({ min: 0 }),
       description:
-        'Maximum time to wait for the end of a run that was asked to stop, by its time limit or a cancel. After that, its attempt ends although its code still runs, and the next run of the task may start. Default: the same as its time limit, at least 1m.',
+        'Maximum time to wait for the end of a run that was asked to stop, by its time limit or a cancel. After that, its attempt ends although its code still runs, and the next run of the task may start. A durable step gets the same after its timeout, and then fails its run. Default: the same as its time limit, at least 1m.',
     },
     maxBlocked: {
       schema: duration({ min: 1_000 }),

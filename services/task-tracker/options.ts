@@ -74,7 +74,8 @@ export interface TaskTrackerOptions {
   graceMs?: number;
   /**
    * Maximum wait for an attempt to stop after its timeout or a cancel, in milliseconds. The attempt then ends although
-   * its code continues, and the next run of the task may start. Default: the job's timeout, at least 60,000.
+   * its code continues, and the next run of the task may start. A durable step gets the same after its timeout, and then
+   * fails its run. Default: that timeout, at least 60,000.
    */
   stopWaitMs?: number;
   /**

@@ -86,14 +86,22 @@ export async function runOnce(runners: Runners, job: JobInput, options: RunOnceO
   const mastership = () => ({ master: true, nodeId: 'run-once', token: 1 });
   await new Promise<unknown>((onEnd) => {
     reports.giveUp = () => onEnd(undefined);
-    inCleanContext(runJob, run, { runners: table, reportBuffer, clock: systemClock, mastership, calls, onEnd });
+    inCleanContext(runJob, run, {
+      runners: table,
+      reportBuffer,
+      clock: systemClock,
+      mastership,
+      calls,
+      onEnd,
+      stopWaitMs: stopTimeoutMs,
+    });
   });
   options.signal?.removeEventListener('abort', cancel);
   reportBuffer.flush();
   reports.timeLimit?.cancel();
   await stop();
   if (stopErrors.length > 0) throw stopErrors[0];
-  const isLate = run.aborted === 'timeout';
+  const isLate = run.aborted === 'timeout' && !(run.isMarkedDone && run.outcome === 'ATTEMPT_OUTCOME_SUCCESS');
   const outcome: AttemptOutcome__Output = isLate ? 'ATTEMPT_OUTCOME_EXCEPTION' : run.outcome;
   return {
     outcome: outcome.slice('ATTEMPT_OUTCOME_'.length) as EndedAttempt['outcome'],
@@ -135,7 +143,7 @@ function asTexts(values: Readonly<Record<string, unknown>>): Record<string, stri
   return Object.fromEntries(Object.entries(values).map(([name, value]) => [name, messageOfValue(value)]));
 }
 
-/** Time that a runner gets to end after its time limit. */
+/** Time that a runner or a step gets to end after its time limit. */
 const stopTimeoutMs = 1_000;
 
 /** Collects what the run reports, and keeps its time limit. */

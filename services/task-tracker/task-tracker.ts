@@ -187,6 +187,7 @@ export class TaskTracker {
       ...shared,
       runners: withCuts(table, settings.coordinator ? 'any' : settings.cutTypes),
       claims,
+      stopWaitMs: settings.stopWaitMs,
       calls: this.#calls,
       tracer: api && new Tracer(api),
       log: this.#log,

@@ -165,7 +165,7 @@ export class Executor {
     this.#onGone();
   }
 
-  async #run({ job, log, shard, period, signal }: RunnerContext): Promise<Outcome> {
+  async #run({ job, log, shard, period, signal, markDone }: RunnerContext): Promise<Outcome> {
     const { callbacks, handlers, clock, worker, allowGlue, answerWaitMs } = this.#deps;
     const work = workOf({ job, period, log }, allowGlue);
     const departures = this.#departures;
@@ -190,7 +190,11 @@ export class Executor {
     );
     this.#runs.add(stop);
     try {
-      return Outcome.success(await run.run(work));
+      const result = await run.run(work);
+      // A handler that was killed for a cancel or a timeout may report a success.
+      const why = (signal.reason as RunAborted | undefined)?.why;
+      if (why === 'shutdown' || why === 'lost') markDone();
+      return Outcome.success(result);
     } finally {
       this.#runs.delete(stop);
     }

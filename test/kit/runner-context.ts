@@ -30,6 +30,7 @@ export function contextOf(job: Job): TestContext {
     job: decoded,
     signal: controller.signal,
     log: { debug: write('debug'), info: write('info'), warn: write('warn'), error: write('error') },
+    markDone: () => undefined,
     progress: () => undefined,
     instanceId: newId(),
     attempt: 1,

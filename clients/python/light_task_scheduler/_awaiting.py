@@ -16,6 +16,7 @@ from typing import Any, Callable, cast
 from ._connections import drop_broken_django_connections
 from ._link import Link, current_link
 from ._own_tasks import cancel_own_tasks, task_creator, track_task
+from ._step_try import current_try
 from ._unawaited import WatchedTask, finish_started_work, note_dropped_gather, track_work
 
 _LOOP_THREAD = "lts-asyncio"
@@ -124,6 +125,8 @@ def _tracked_call(default: Executor, executor: Executor | None, func: Any, *args
     executor = executor or default
     future = executor.submit(in_thread) if isinstance(executor, ThreadPoolExecutor) else executor.submit(func, *args)
     awaitable = asyncio.wrap_future(future)
+    if step := current_try.get():
+        step.thread_calls.append(future)
     if link:
         link.thread_calls.add(future)
         future.add_done_callback(link.thread_calls.discard)

@@ -10,10 +10,13 @@ from types import CoroutineType
 from typing import Any, Callable
 
 from ._errors import DoNotRetry, Stopped
+from ._step_try import current_try
 from ._values import Json, sendable
 
 #: Sends a kind of message and its value to the worker: ready, log, progress, waiting or end.
 Emit = Callable[[str, Any], None]
+#: Least default of the seconds that code gets after it was asked to stop.
+MIN_STOP_WAIT = 60.0
 
 
 def interruption(reason: str, detail: str = "") -> Json:
@@ -32,8 +35,10 @@ class Link:
         self.stop_reason = ""
         #: Whether the runner has learned of the stop, so that its work may be incomplete.
         self.saw_stop = False
-        #: Whether a return is a success even then, as in typed jobs.
-        self.return_counts = False
+        #: Whether a return is a success even then.
+        self.is_marked_done = False
+        #: The worker's `stop_wait` in seconds, if it was given.
+        self.stop_wait: float | None = None
         #: Whether the runner's own call is under way, so that a soft time limit may raise in it.
         self.is_in_runner = False
         #: The application's event loop, if awaitables run there.
@@ -80,6 +85,16 @@ class Link:
         if on_stop := self.on_stop:
             on_stop()
 
+    def note_stop_seen(self) -> None:
+        self.saw_stop = True
+        if step := current_try.get():
+            step.saw_stop = True
+
+    def require_done(self) -> None:
+        """Raises Stopped if a return may have left work undone."""
+        if self.saw_stop and not self.is_marked_done:
+            raise Stopped("the runner has returned; if its work is complete, call mark_done()")
+
     def require_awaited(self) -> None:
         # Other work of the runner may be done, so this must not cause a retry.
         if self.unawaited and not self.saw_stop:
@@ -87,7 +102,7 @@ class Link:
 
     def sleep(self, seconds: float) -> None:
         if self._stop.wait(seconds):
-            self.saw_stop = True
+            self.note_stop_seen()
             raise Stopped()
 
 

@@ -6,7 +6,7 @@ from collections import deque
 from typing import Any, Callable
 
 from ._attempt import MAX_EXTEND_PAUSE, Attempt
-from ._link import interruption
+from ._link import MIN_STOP_WAIT, interruption
 from ._logs import logger
 from ._slots import OnMessage, Slot
 from ._values import Json
@@ -80,7 +80,7 @@ class Pool:
         return "SHUTDOWN" if now >= self.grace_until else ""
 
     def _soft_limit(self, attempt: Attempt) -> float:
-        stop_wait = max(attempt.limit, 60.0) if self._stop_wait is None else self._stop_wait
+        stop_wait = max(attempt.limit, MIN_STOP_WAIT) if self._stop_wait is None else self._stop_wait
         return min(attempt.stopped_at + stop_wait, self.grace_until + STOP_TIMEOUT)
 
     def _kill_time(self, slot: Slot, attempt: Attempt) -> float:

@@ -42,7 +42,7 @@ def serve_slot(runners: Runners, task_of: Callable[[Json], Task], channel: socke
 
     def raise_stopped(*_: object) -> None:
         if begun and begun._link.stop_reason and begun._link.is_in_runner:
-            begun._link.saw_stop = True
+            begun._link.note_stop_seen()
             raise Stopped()
 
     def listen(main_thread: int) -> None:

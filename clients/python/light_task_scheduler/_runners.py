@@ -24,7 +24,8 @@ from ._values import Json, sendable, truncated_kind
 class Runners:
     """The code that a worker runs in its slots."""
 
-    def __init__(self, hooks: Hooks) -> None:
+    def __init__(self, hooks: Hooks, stop_wait: float | None) -> None:
+        self._stop_wait = stop_wait
         self.by_type: ChainMap[str, Callable[[Task], object]] = ChainMap()
         self.loop: asyncio.AbstractEventLoop | None = None
         self.durable_types: set[str] = set()
@@ -45,7 +46,7 @@ class Runners:
 
     def perform(self, task: Task, emit: Emit) -> None:
         """Runs one attempt in a context of its own, and emits its end."""
-        task._link.emit, task._link.loop = emit, self.loop
+        task._link.emit, task._link.loop, task._link.stop_wait = emit, self.loop, self._stop_wait
         try:
             end = copy_context().run(self._end_of, task)
         except BaseException:
@@ -84,7 +85,7 @@ class Runners:
         if isinstance(error, RetryLater):
             return {"outcome": "LATER", "message": str(error), "delay": error.delay_ms}
         if task._link.saw_stop:
-            return interruption(task._link.stop_reason)
+            return interruption(task._link.stop_reason, str(error) if isinstance(error, Stopped) else "")
         logger.exception("attempt %d of run %s has raised an exception", task.attempt, task.instance_id)
         # Lists show the first line of a message.
         return {"outcome": "EXCEPTION", "message": f"{type(error).__name__}: {error}\n{traceback.format_exc()}"}
@@ -122,8 +123,7 @@ class Runners:
                 task._link.is_in_runner = False
             if task._link.ending:
                 return ""
-            if task._link.saw_stop and not task._link.return_counts:
-                raise Stopped()
+            task._link.require_done()
             task._link.require_awaited()
             text = result_text(result, task._link)
         return text

@@ -19,6 +19,7 @@ from ._ended_parts import EndedParts
 from ._errors import DoNotRetry
 from ._link import Link
 from ._parts import Parts
+from ._step_try import current_try
 from ._transactions import Transactions
 from ._values import Json, sendable, truncated_kind
 
@@ -198,10 +199,18 @@ class Task:
     def stopped(self) -> bool:
         """Whether to stop: after a cancel, the time limit, a lost lease or at a shutdown.
 
-        Once this has been True for the runner, whatever it returns is no success.
+        Once this has been True for the runner, a return is a success only with `mark_done`.
         """
-        self._link.saw_stop = bool(self._link.stop_reason)
-        return self._link.saw_stop
+        if is_stopped := bool(self._link.stop_reason):
+            self._link.note_stop_seen()
+        return is_stopped
+
+    def mark_done(self) -> None:
+        """Says that the work is complete: a return is then a success, also after a stop.
+
+        Inside a durable step, it applies only to that step.
+        """
+        (current_try.get() or self._link).is_marked_done = True
 
     def sleep(self, seconds: Duration) -> None:
         """Like time.sleep, but raises Stopped as soon as the attempt must stop."""

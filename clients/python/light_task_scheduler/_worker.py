@@ -83,7 +83,7 @@ class Worker(Hooks):
         offered = {name: str(amount) for name, amount in (resources or {}).items()}
         self._offer: Json = {"tags": list(tags), "resources": offered, "shards": shards, "release": release}
         self._offer["lease"] = round(seconds_of(lease) * 1000) or 60_000
-        self._runners = Runners(self)
+        self._runners = Runners(self, stop_wait)
         self._after_start: Callable[[], None] = lambda: None
         self._stop_flag: bytearray | mmap.mmap = bytearray(1)
         self._tick_at = 0.0

@@ -25,6 +25,8 @@ export interface Call {
   seenFailures: number;
   quota: Quota;
   isBusy: boolean;
+  /** Whether the present try of the step has called `markDone`. */
+  isMarkedDone?: boolean;
   /** The failures that `runParts` has reported in the present try of the step. */
   batches?: UnreadFailures | undefined;
   /** The batch that the step waits for, if it has failures that the code has not read. */

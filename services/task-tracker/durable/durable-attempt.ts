@@ -24,9 +24,8 @@ import { DoNotRetry, Outcome } from '../run/outcome.js';
 import { endingOf } from '../run/settle.js';
 import { JournalWriter } from './journal-writer.js';
 import { tryStep } from './try-step.js';
-import { StepFailed } from './types.js';
+import { type StepContext, StepFailed } from './types.js';
 import { PromiseUse } from './promise-use.js';
-import { WatchedSignal } from './watched-signal.js';
 
 type End = { value: unknown } | { error: unknown };
 
@@ -52,7 +51,6 @@ const runningStep = new AsyncLocalStorage<Call>();
  * A sleep, an abort and a failed save leave the runner's promises unsettled, so that no `catch` takes them for a failure.
  */
 export class DurableAttempt {
-  readonly abort: WatchedSignal;
   /** The failures of the batches outside of steps. */
   readonly unread = new UnreadFailures((batch) => this.#journal.read(batch));
   readonly #context: JobContext;
@@ -83,7 +81,6 @@ export class DurableAttempt {
     this.#limits = new RunLimits(resultBytes(this.entries));
     // Each running step listens.
     setMaxListeners(0, context.signal);
-    this.abort = new WatchedSignal(context.signal, () => this.#stepAround()?.name);
     context.signal.addEventListener('abort', () => this.#schedule());
   }
 
@@ -97,7 +94,6 @@ export class DurableAttempt {
       )
       .then(() => this.#schedule());
     const end = await finished;
-    this.abort.close();
     const error = this.#failureOfRunner(end);
     const failure = [error, (error as Error | undefined)?.cause].find((each) => each instanceof StepFailed);
     if (error) await this.#journal.failAt(failure?.step);
@@ -114,6 +110,13 @@ export class DurableAttempt {
 
   get isInStep(): boolean {
     return this.#stepAround() !== undefined;
+  }
+
+  /** Marks the running step as complete. Returns false outside of steps. */
+  markStepDone(): boolean {
+    const call = this.#stepAround();
+    if (call !== undefined) call.isMarkedDone = true;
+    return call !== undefined;
   }
 
   /** Whether an earlier attempt has run the present code. */
@@ -390,12 +393,13 @@ export class DurableAttempt {
     const { name } = call;
     const key = await this.#journal.beforeStep(name, this.#seenFailures.slice(0, call.seenFailures));
     if (order.signal?.aborted) return;
-    const work = (signal: AbortSignal): unknown =>
-      order.scope.runInAsyncScope(() => runningStep.run(call, order.work, { key, signal }));
+    const work = (step: StepContext): unknown =>
+      order.scope.runInAsyncScope(() => runningStep.run(call, order.work, step));
+    const isMarkedDone = (): boolean => call.isMarkedDone === true;
     const [earlier, beganAt] = [this.#journal.find(name), this.#context.now()];
     const tries = earlier?.tries ?? 0;
-    call.batches = undefined;
-    let entry = await tryStep(this.#context, this.abort, { ...order, name, work, tries, key, clock: this.#clock });
+    [call.batches, call.isMarkedDone] = [undefined, false];
+    let entry = await tryStep(this.#context, { ...order, name, work, isMarkedDone, tries, key, clock: this.#clock });
     entry = withMarks(entry, call, tries);
     const overLimit = this.#limits.book(resultBytes([entry]), call.quota);
     if (overLimit) entry = { name, error: overLimit, tries: tries + 1, isUnsaved: true };

@@ -12,7 +12,7 @@ import { messageOf } from '../../../shared/errors/lts-error.js';
 import { InvalidName, nameFault } from '../../../shared/job/names/name-rule.js';
 import { requireEarlierRuns } from '../parts/find-instance.js';
 import type { DecodedJob } from '../run/decoded-job.js';
-import type { JobContext } from '../run/job-context.js';
+import { type JobContext, unwatched } from '../run/job-context.js';
 import { completed } from '../run/lazy-result.js';
 import { DoNotRetry, type Outcome } from '../run/outcome.js';
 import type { RunnerContext, RunnerLog } from '../run/runner.js';
@@ -42,7 +42,8 @@ export function durable<Result, Leading extends unknown[] = []>(
   const policy = stepPolicyOf(typeof defaults === 'object' ? defaults : {}, 'the defaults of durable');
   return async (...args): Promise<Awaited<Result> | Outcome> => {
     const at = args.findLastIndex((each) => typeof (each as Partial<RunnerContext> | undefined)?.save === 'function');
-    const context = args[at] as RunnerContext & { clock?: Clock };
+    const watched = args[at] as RunnerContext & { clock?: Clock };
+    const context = unwatched(watched);
     const first = attempts.get(context.signal);
     if (first !== undefined) {
       const error = new DoNotRetry(
@@ -60,7 +61,7 @@ export function durable<Result, Leading extends unknown[] = []>(
     // The steps of a run with parts are copied only when its retry begins.
     if (fields?.repeats && context.checkpoint === undefined && (context as JobContext).hasCalls)
       await requireEarlierRuns(context as JobContext, fields);
-    const given = args.with(at, contextOf(context, attempt, policy)) as [...Leading, DurableContext];
+    const given = args.with(at, contextOf(watched, attempt, policy)) as [...Leading, DurableContext];
     const result = await attempt.run(async () => completed(body(...given)));
     if (endingOf(result) === undefined && !fields?.passes_messages && attempt.entries.some(({ receives }) => receives))
       await warnOfUnread(context as JobContext);
@@ -109,7 +110,7 @@ function contextOf(context: RunnerContext, attempt: DurableAttempt, defaults: St
   const deadlineOf = (name: string, timeout: unknown): number =>
     timeout === undefined ? 0 : timeOf(context, timeout, `the timeout of ${name}`);
   const own: Record<PropertyKey, unknown> = {
-    signal: attempt.abort.signal,
+    markDone: () => attempt.markStepDone() || context.markDone(),
     log: logOf(context, attempt),
     step: stepWith(defaults, call),
     sleep: (name: string, until: unknown) =>

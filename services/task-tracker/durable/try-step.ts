@@ -7,16 +7,19 @@ import { delayOf } from '../../../shared/time/relative-time.js';
 import type { JournalEntry, StepError } from '../../../shared/workflow/journal.js';
 import { isError, messageOfError } from '../run/error-text.js';
 import { reportStepError } from '../run/hooks.js';
+import type { JobContext } from '../run/job-context.js';
 import { completed } from '../run/lazy-result.js';
 import { DoNotRetry, Outcome, Postpone, RetryLater } from '../run/outcome.js';
 import { resultJson } from '../run/result-json.js';
 import type { RunnerContext } from '../run/runner.js';
-import { endingOf, returnedAfterAbort } from '../run/settle.js';
-import { WatchedSignal } from './watched-signal.js';
+import { endingOf } from '../run/settle.js';
+import { minStopWaitMs } from '../session/stopping-runs.js';
+import type { StepContext } from './types.js';
 
 export interface StepTry extends StepPolicy {
   name: string;
-  work: (signal: AbortSignal) => unknown;
+  work: (step: StepContext) => unknown;
+  isMarkedDone: () => boolean;
   /** Number of the tries that have failed. */
   tries: number;
   /** The idempotency key, from which the jitter follows. */
@@ -24,30 +27,41 @@ export interface StepTry extends StepPolicy {
   clock: Clock;
 }
 
+/** How the work of a try has ended. `timeout` is set if that was too late. */
+type WorkEnd = ({ value: unknown } | { error: unknown }) & { timeout?: Error };
+
 /**
- * Calls the function of a step once, and returns its entry. Throws the reason of an abort that may have cut it short.
- *
- * @param outer the signal of the runner's context, which the function may use in place of its own
+ * Calls the function of a step once, and returns its entry. Throws the reason of an abort that may have cut it short, and
+ * DoNotRetry if it goes on long after its timeout.
  */
-export async function tryStep(context: RunnerContext, outer: WatchedSignal, step: StepTry): Promise<JournalEntry> {
-  const { name } = step;
+export async function tryStep(context: JobContext, step: StepTry): Promise<JournalEntry> {
+  const { name, key } = step;
   context.signal.throwIfAborted();
-  const own = new WatchedSignal(context.signal, () => name);
-  let ending: unknown;
-  try {
-    const value = await withinTimeout(step, own);
-    ending = endingOf(value);
-    if (ending === undefined && value instanceof Outcome) return { name, value: value.message };
-    if (ending === undefined && !own.isSeenBy(name) && !outer.isSeenBy(name)) {
-      const json = resultJson(value, (text) => context.log.warn(`step ${name}: ${text}`));
+  const own = new AbortController();
+  let hasReadSignal = false;
+  const given: StepContext = {
+    key,
+    get signal() {
+      hasReadSignal = true;
+      return own.signal;
+    },
+  };
+  const passAbort = (): void => own.abort(context.signal.reason);
+  context.signal.addEventListener('abort', passAbort);
+  const end = await endOfWork(step, given, own, context.stopWaitMs).finally(() =>
+    context.signal.removeEventListener('abort', passAbort),
+  );
+  const mayBeCutShort = end.timeout !== undefined || (context.signal.aborted && (hasReadSignal || context.canSeeAbort));
+  let ending = 'error' in end ? end.error : endingOf(end.value);
+  if ('value' in end && ending === undefined && (!mayBeCutShort || step.isMarkedDone())) {
+    if (end.value instanceof Outcome) return { name, value: end.value.message };
+    try {
+      const json = resultJson(end.value, (text) => context.log.warn(`step ${name}: ${text}`));
       return { name, value: json === '' ? undefined : JSON.parse(json) };
+    } catch (error) {
+      ending = error;
     }
-    if (ending === undefined) context.log.warn(`step ${name} ${returnedAfterAbort}`);
-  } catch (error) {
-    ending = error;
-  } finally {
-    own.close();
-  }
+  } else ending = end.timeout ?? ending;
   context.signal.throwIfAborted();
   const entry = entryOfFailure(context, step, ending);
   // A step that only postpones itself uses no try.
@@ -58,25 +72,33 @@ export async function tryStep(context: RunnerContext, outer: WatchedSignal, step
   return entry;
 }
 
-/** At the timeout the step's signal aborts, and its function is no longer awaited. */
-async function withinTimeout({ work, timeoutMs, clock }: StepTry, own: WatchedSignal): Promise<unknown> {
-  if (!timeoutMs) return completed(work(own.signal));
-  let timer: Timer | undefined;
-  const timeout = new Promise<never>((_, reject) => {
-    timer = clock.after(
-      timeoutMs,
-      () => {
-        const error = new Error(`${timedOut(timeoutMs)}, the execution_timeout of the step`);
-        reject(Object.assign(error, { name: 'TimeoutError', code: 'STEP_TIMEOUT', stack: error.message }));
-        own.cancel(error);
-      },
-      { exact: true },
-    );
-  });
+/** At the timeout the step's signal aborts. Its work is still awaited, so that no next try or `catch` overtakes it. */
+async function endOfWork(
+  step: StepTry,
+  given: StepContext,
+  own: AbortController,
+  stopWaitMs?: number,
+): Promise<WorkEnd> {
+  const { name, work, timeoutMs, clock } = step;
+  const ended = new Promise((resolve) => resolve(completed(work(given)))).then(
+    (value) => ({ value }),
+    (error: unknown) => ({ error }),
+  );
+  if (!timeoutMs) return ended;
+  const { promise: givenUp, reject } = Promise.withResolvers<never>();
+  let timeout: Error | undefined;
+  const onTimeout = (): void => {
+    timeout = new Error(`${timedOut(timeoutMs)}, the execution_timeout of the step`);
+    own.abort(Object.assign(timeout, { name: 'TimeoutError', code: 'STEP_TIMEOUT', stack: timeout.message }));
+    const waitMs = stopWaitMs ?? Math.max(timeoutMs, minStopWaitMs);
+    const text = `step ${name} still runs ${waitMs} ms after its timeout, so its outcome is unknown; pass its signal on`;
+    timer = clock.after(waitMs, () => reject(new DoNotRetry(text)), { exact: true });
+  };
+  let timer: Timer = clock.after(timeoutMs, onTimeout, { exact: true });
   try {
-    return await Promise.race([completed(work(own.signal)), timeout]);
+    return { ...(await Promise.race([ended, givenUp])), ...(timeout && { timeout }) };
   } finally {
-    timer?.cancel();
+    timer.cancel();
   }
 }
 

@@ -18,7 +18,7 @@ export type AsJson<T> = T extends { toJSON(): infer Json }
 export interface StepContext {
   /** Idempotency key: a UUID, the same for each try and for a retry of the run, unless that is `from_start`. */
   readonly key: string;
-  /** Signal that aborts when the attempt should stop, and at the timeout of the step. */
+  /** Signal that aborts when the attempt should stop, and at the timeout of the step. See `markDone`. */
   readonly signal: AbortSignal;
 }
 
@@ -28,7 +28,7 @@ export interface StepSettings {
   max_retry_times?: number | undefined;
   /** Delays before further tries, as for a job. Default: 30 s each. */
   retry_policy?: JobInput['retry_policy'];
-  /** Time after which a try fails with the code STEP_TIMEOUT, and its signal aborts. Default 0: none. */
+  /** Time after which the signal of a try aborts. Once its work has ended, it fails with the code STEP_TIMEOUT. Default 0: none. */
   execution_timeout?: Duration | undefined;
   /** Short for `max_retry_times`. */
   retries?: number | undefined;

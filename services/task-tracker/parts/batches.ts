@@ -43,6 +43,7 @@ export class Batches {
         if (invalid) throw invalid;
         return unread.watch(name, result);
       })
+      .catch(this.#owner.rethrow)
       .finally(() => this.open.delete(ended));
     this.open.add(ended);
     return ended;
@@ -104,7 +105,7 @@ export class Batches {
 
   async *#results(name: string, token: string, hold: (page: Page) => Page): AsyncIterable<PartResult> {
     for (let page: Page | undefined = this.#read(name, { page_token: token }); page;) {
-      const { results, next_page_token: next }: ReadBatchResponse__Output = await hold(page);
+      const { results, next_page_token: next }: ReadBatchResponse__Output = await hold(page).catch(this.#owner.rethrow);
       page = next === '' ? undefined : this.#read(name, { page_token: next });
       page?.catch(() => undefined);
       yield* results.map(toResult);

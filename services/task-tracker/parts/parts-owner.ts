@@ -22,6 +22,8 @@ export interface PartsOwner {
   /** The trace that the parts continue. */
   trace?: TraceContext | undefined;
   signal: AbortSignal;
+  /** Passes an error on to the runner's code. */
+  rethrow?: (error: unknown) => never;
   /** Whether the run has `on_worker_loss: FAIL`. */
   isAtMostOnce?: boolean;
   /** Called once, before the runner adds parts. Rejects if it must not. Undefined if no parts can be stored yet. */

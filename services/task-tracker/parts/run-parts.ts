@@ -123,7 +123,7 @@ export class RunParts {
       .then((count) => {
         this.#unstored--;
         return count;
-      })
+      }, this.#owner.rethrow)
       .finally(() => this.#adding.delete(adding));
     this.#adding.add(adding);
     return adding;

@@ -9,6 +9,8 @@ export interface EndDetails {
   truncated: boolean;
   /** Time of the retry in milliseconds since 1970 UTC. 0 means by the job's retry policy. */
   retryAt: number;
+  /** Whether the runner has called `markDone`. A success then counts also after the timeout. */
+  isMarkedDone?: boolean;
 }
 
 /** A run that has ended. */
@@ -34,10 +36,17 @@ export class EndedBatchWriter {
   readonly #numbers: number[] = [];
   readonly #details = new Map<number, EndDetails>();
 
-  add({ handle, startedAt, endedAt, outcome, message, endCause, truncated, retryAt }: EndedRun): void {
-    const isPlain = outcome === plain.outcome && message === '' && !truncated && retryAt === 0;
+  add({ handle, startedAt, endedAt, outcome, message, endCause, truncated, retryAt, isMarkedDone }: EndedRun): void {
+    const isPlain = outcome === plain.outcome && message === '' && !truncated && retryAt === 0 && !isMarkedDone;
     if (!isPlain)
-      this.#details.set(this.#numbers.length / numbersPerRow, { outcome, message, endCause, truncated, retryAt });
+      this.#details.set(this.#numbers.length / numbersPerRow, {
+        outcome,
+        message,
+        endCause,
+        truncated,
+        retryAt,
+        ...(isMarkedDone && { isMarkedDone }),
+      });
     this.#numbers.push(handle, startedAt, endedAt);
   }
 

@@ -61,6 +61,7 @@ export class ReportBuffer {
       endCause: run.endCause,
       truncated: run.truncated,
       retryAt: run.retryAt,
+      isMarkedDone: run.isMarkedDone,
     });
     this.#added(run.endedAt);
   }

@@ -26,8 +26,14 @@ export interface JobContextDeps {
   mastership: () => Mastership;
   namespace?: string | undefined;
   logLines?: number | undefined;
+  stopWaitMs?: number | undefined;
   /** Calls to the owner. Undefined in a runner's own thread. */
   calls?: OwnerCalls | undefined;
+}
+
+/** Returns `JobContext.unwatched`. A test may pass a context of its own. */
+export function unwatched<Context extends RunnerContext>(context: Context): Context {
+  return ((context as Partial<JobContext>).unwatched as Context | undefined) ?? context;
 }
 
 /** The context of one run. Costly members are created lazily. */
@@ -38,9 +44,20 @@ export class JobContext implements RunnerContext {
   #checkpoint: { value: unknown } | undefined;
   #acceptsTruncated = false;
 
+  #unwatched: JobContext | undefined;
+
   constructor(run: Run, deps: JobContextDeps) {
     this.#run = run;
     this.#deps = deps;
+  }
+
+  /** The same context for the worker's own code, whose use of the signal says nothing about the runner. */
+  get unwatched(): JobContext {
+    if (this.#unwatched === undefined) {
+      this.#unwatched = new JobContext(this.#run, this.#deps);
+      this.#unwatched.#unwatched = this.#unwatched;
+    }
+    return this.#unwatched;
   }
 
   /** Called by a typed runner whose type declares retries. */
@@ -53,7 +70,28 @@ export class JobContext implements RunnerContext {
   }
 
   get signal(): AbortSignal {
+    if (this.#unwatched !== this) this.#run.canSeeAbort = true;
     return this.#run.signal;
+  }
+
+  get markDone(): RunnerContext['markDone'] {
+    return () => void (this.#run.isMarkedDone = true);
+  }
+
+  /** Whether the runner can see an abort. */
+  get canSeeAbort(): boolean {
+    return this.#run.canSeeAbort;
+  }
+
+  /** The setting `stopWaitMs` of the worker, if it has one. */
+  get stopWaitMs(): number | undefined {
+    return this.#deps.stopWaitMs;
+  }
+
+  /** Notes that the error of a call shows an abort to the runner, which may catch it. */
+  #rethrow(error: unknown): never {
+    if (this.#run.aborted !== undefined) this.#run.canSeeAbort = true;
+    throw error;
   }
 
   get instanceId(): string {
@@ -158,6 +196,7 @@ export class JobContext implements RunnerContext {
   get save(): RunnerContext['save'] {
     return (value) => {
       const saved = this.#checkpoints().save(value);
+      saved.catch((error: unknown) => this.#rethrow(error)).catch(() => undefined);
       // A runner that changes the checkpoint in place keeps its object.
       if (value !== this.#checkpoint?.value) this.#checkpoint = undefined;
       return saved;
@@ -197,7 +236,9 @@ export class JobContext implements RunnerContext {
         node_group: this.#run.job.nodeGroup,
         fencing_token: this.fencingToken,
       };
-      await this.calls.call(this.signal, 'JobService/RestKey', { ...attempt, delay });
+      await this.calls
+        .call(this.#run.signal, 'JobService/RestKey', { ...attempt, delay })
+        .catch((error: unknown) => this.#rethrow(error));
     };
   }
 
@@ -248,7 +289,7 @@ export class JobContext implements RunnerContext {
     const { nodeGroup, isPart, repeats } = run.job;
     const mayHaveAdded = hasParts || (isPart && this.attempt > 1);
     const onWaiting = (canHandOver: boolean): void => reportBuffer.waits(handle, canHandOver);
-    const { root, signal, log } = this;
+    const { root, signal, log } = this.unwatched;
     return (run.parts ??= new RunParts(
       {
         instanceId,
@@ -263,8 +304,10 @@ export class JobContext implements RunnerContext {
         period: this.fixedPeriod,
         trace: run.trace,
         signal,
-        checkStoredParts: () => (mayHaveAdded || repeats ? refuseUnnamedParts(this, mayHaveAdded) : undefined),
+        checkStoredParts: () =>
+          mayHaveAdded || repeats ? refuseUnnamedParts(this.unwatched, mayHaveAdded) : undefined,
         onWaiting,
+        rethrow: (error) => this.#rethrow(error),
         onWaited: () => reportBuffer.hasWaited(handle),
         onFirstAdd: () => reportBuffer.addsParts(handle),
         warn: (text) => log.warn(text),

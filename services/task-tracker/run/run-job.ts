@@ -12,7 +12,8 @@ import { keepEnding, keptEnding, resumeEnding } from './kept-ending.js';
 import { completed, isPromiseLike } from './lazy-result.js';
 import { ownRunners, type Perform, type RunnerTable } from './runner-table.js';
 import type { Run } from './run.js';
-import { returnedAfterAbort, settleReturned, settleThrown } from './settle.js';
+import type { ShardSteps } from './runner.js';
+import { settleReturned, settleThrown } from './settle.js';
 import { endAttemptSpan, startAttemptSpan } from './attempt-span.js';
 import { DoNotRetry, Postpone } from './outcome.js';
 
@@ -23,6 +24,7 @@ export interface RunJobDeps {
   mastership: () => Mastership;
   namespace?: string | undefined;
   logLines?: number | undefined;
+  stopWaitMs?: number | undefined;
   calls?: OwnerCalls | undefined;
   tracer?: Tracer | undefined;
   /** Called when the run no longer needs its slot. */
@@ -77,19 +79,28 @@ function callRunner(run: Run, context: JobContext, perform: Perform, { runners, 
   if (run.facts.keptEnding !== undefined) return resumeEnding(context, run.facts.keptEnding);
   const { hasParts, state } = run.facts;
   if (toShard !== undefined) {
-    const steps = runners.steps(toShard.type);
+    const steps = withContext(runners.steps(toShard.type), context);
     // A hook may have added parts and returned.
-    if (!hasParts || !(steps.before || steps.after)) return runShards(context, toShard, steps);
-    return keptEnding(context).then((ending) => ending ?? runShards(context, toShard, steps));
+    if (!hasParts || !(steps.before || steps.after)) return runShards(context.unwatched, toShard, steps);
+    return keptEnding(context.unwatched).then((ending) => ending ?? runShards(context.unwatched, toShard, steps));
   }
   const mayResume = repeats !== '' && !state?.checkpoint;
   if (!(mayResume || hasParts) || !calls || isPart || Object.hasOwn(ownRunners, type)) return perform(context, run);
   return (async () => {
-    const ending = hasParts ? await keptEnding(context) : undefined;
+    const ending = hasParts ? await keptEnding(context.unwatched) : undefined;
     if (ending === undefined && mayResume)
-      await resumeEarlier(context, repeats, run.facts.hasWithheldCheckpoint === true);
+      await resumeEarlier(context.unwatched, repeats, run.facts.hasWithheldCheckpoint === true);
     return ending ?? perform(context, run);
   })();
+}
+
+/** Gives the hooks of shards the runner's context in place of the worker's own. */
+function withContext({ before, after, allocate }: ShardSteps, context: JobContext): ShardSteps {
+  return {
+    ...(before && { before: () => before(context) }),
+    ...(after && { after: (_, shards) => after(context, shards) }),
+    ...(allocate && { allocate: (shards, workers) => allocate(shards, workers, context) }),
+  };
 }
 
 /** Finds the runner for the job's type. Without one, the outcome lists the existing types. */
@@ -145,8 +156,6 @@ function onReturned(run: Run, value: unknown, deps: RunJobDeps): void {
   const rest = run.parts?.finish(value);
   if (rest !== undefined) return void endAfterParts(run, value, rest, deps);
   settleUnlessUnread(run, value);
-  if (run.sawAbort && run.outcome === 'ATTEMPT_OUTCOME_INTERRUPTED' && !(value instanceof Error))
-    new JobContext(run, deps).log.warn(`the runner ${returnedAfterAbort}`);
   report(run, deps);
 }
 
@@ -160,10 +169,10 @@ function settleUnlessUnread(run: Run, value: unknown): void {
 
 /** Ends a run whose runner has returned `value` before its parts have ended. */
 async function endAfterParts(run: Run, value: unknown, rest: Promise<unknown>, deps: RunJobDeps): Promise<void> {
-  const { sawAbort } = run;
+  // The runner has returned, so a later abort has not cut its work short.
+  const wasCutShort = run.mayBeCutShort;
   const [waited, saved] = await Promise.allSettled([rest, run.checkpoints?.last]);
-  // The wait listens to the abort too, but it is not the runner's code.
-  run.sawAbort = sawAbort;
+  run.canSeeAbort = wasCutShort;
   if (waited.status === 'fulfilled') return onReturned(run, waited.value, deps);
   const isGivenUp = run.aborted === 'shutdown' || run.aborted === 'lost';
   if (!isGivenUp || !run.parts?.areStored || saved.status === 'rejected') return onThrown(run, waited.reason, deps);

@@ -12,7 +12,6 @@ import type { AbortReason } from '../session/messages.js';
 import { DecodedJob } from './decoded-job.js';
 import type { RunLog } from './run-log.js';
 import { RunAborted } from './runner.js';
-import { watchAbort } from './watch-abort.js';
 
 const failures = new Set<AttemptOutcome__Output>([
   'ATTEMPT_OUTCOME_FAILED',
@@ -56,8 +55,10 @@ export class Run {
   #controller: AbortController | undefined;
   /** The first reason for which the run was asked to stop. */
   aborted: AbortReason | undefined;
-  /** Whether the runner's code has noticed a shutdown, a loss or a cancel, and so may have left work undone. */
-  sawAbort = false;
+  /** Whether the runner has read `signal` from its context, or a call on that has failed after the abort. */
+  canSeeAbort = false;
+  /** Whether the runner has called `markDone`. */
+  isMarkedDone = false;
   /** Log of the run, created lazily. */
   log: RunLog | undefined;
   /** Start as wall time in milliseconds since 1970 UTC. 0 before the start. */
@@ -121,6 +122,11 @@ export class Run {
     return this.#controller.signal;
   }
 
+  /** Whether the runner could have seen an abort, and so may have left work undone. */
+  get mayBeCutShort(): boolean {
+    return this.aborted !== undefined && this.canSeeAbort && !this.isMarkedDone;
+  }
+
   settle({ outcome, message, endCause, truncated, retryAt }: EndDetails): void {
     const noted = this.#controller && notedCause(this.#controller.signal);
     const fits = noted === 'END_CAUSE_STEP_BACKOFF' ? outcome === 'ATTEMPT_OUTCOME_SLEEPS' : failures.has(outcome);
@@ -141,8 +147,6 @@ export class Run {
   }
 
   #abortSignal(why: AbortReason): void {
-    if (this.#controller === undefined) return;
-    if (why !== 'timeout') watchAbort(this.#controller.signal, () => (this.sawAbort = true));
-    this.#controller.abort(new RunAborted(why));
+    this.#controller?.abort(new RunAborted(why));
   }
 }

@@ -28,6 +28,7 @@ export interface RunnerPoolDeps {
   mastership: () => Mastership;
   namespace?: string | undefined;
   logLines?: number | undefined;
+  stopWaitMs?: number | undefined;
   calls: OwnerCalls;
   tracer?: Tracer | undefined;
   log: Logger;
@@ -58,6 +59,7 @@ export class RunnerPool {
       mastership,
       namespace,
       logLines,
+      stopWaitMs: deps.stopWaitMs,
       calls,
       tracer,
       onEnd: (run) => this.#end(run),

@@ -124,8 +124,13 @@ export interface Period {
 /** The argument of a runner. It can be destructured: `({ job, signal, log, progress }) => …`. */
 export interface RunnerContext {
   readonly job: RunnerJob;
-  /** Signal that aborts when the attempt should stop. Its reason is a `RunAborted`. */
+  /**
+   * Signal that aborts when the attempt should stop. Its reason is a `RunAborted`. Once the runner has read this member, a
+   * return after the abort is a success only with `markDone`.
+   */
   readonly signal: AbortSignal;
+  /** Says that the work is complete: a return is then a success, also after an abort. In a durable step, it applies to that step. */
+  markDone(this: void): void;
   readonly log: RunnerLog;
   /** Reports progress from 0 to 1, with a text of at most 1,024 characters. The latest call wins. */
   progress(this: void, fraction: number, text?: string): void;

@@ -54,17 +54,18 @@ describe('what a runner returns', () => {
   });
 
   it.each([
-    ['all', true, 'ATTEMPT_OUTCOME_INTERRUPTED'],
-    ['all', false, 'ATTEMPT_OUTCOME_SUCCESS'],
-    [Outcome.success(), true, 'ATTEMPT_OUTCOME_SUCCESS'],
-  ])('%j after a loss that the runner saw (%s) is %s', (value, sees, outcome) => {
-    const settled = run();
-    expect(settled.signal.aborted).toBe(false);
-    settled.abort('lost');
-    expect(sees && settled.signal.aborted).toBe(sees);
-    settleReturned(settled, value);
-    expect(settled.outcome).toBe(outcome);
-  });
+    ['all', true, false, 'ATTEMPT_OUTCOME_INTERRUPTED'],
+    ['all', false, false, 'ATTEMPT_OUTCOME_SUCCESS'],
+    [Outcome.success(), true, false, 'ATTEMPT_OUTCOME_INTERRUPTED'],
+    ['all', true, true, 'ATTEMPT_OUTCOME_SUCCESS'],
+  ])(
+    '%j after a loss that the runner could see (%s), with markDone (%s), is %s',
+    (value, canSeeAbort, isMarkedDone, outcome) => {
+      const settled = Object.assign(run('lost'), { canSeeAbort, isMarkedDone });
+      settleReturned(settled, value);
+      expect(settled.outcome).toBe(outcome);
+    },
+  );
 
   it('is cut at 64 KiB', () => {
     const settled = run();

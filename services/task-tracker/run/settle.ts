@@ -9,8 +9,7 @@ import { toPlain } from './json-text.js';
 import { messageOfValue } from './value-text.js';
 import { UnreadablePayload } from './unreadable-payload.js';
 
-export const returnedAfterAbort =
-  'returned after an abort that it may have seen; if its work is complete, return Outcome.success()';
+const doneAdvice = 'the runner has returned after an abort; if its work is complete, call markDone() before';
 
 /** Sets the outcome from the runner's return value. */
 export function settleReturned(run: Run, value: unknown): void {
@@ -18,33 +17,41 @@ export function settleReturned(run: Run, value: unknown): void {
   if (run.outcome !== 'ATTEMPT_OUTCOME_UNSPECIFIED') return;
   settleValue(run, value);
   if (run.aborted !== 'cancelled' || isCompletedPart(run)) return;
+  if (run.isMarkedDone && isSuccess(run)) return;
   const isCompleted = isCompletedPeriod(run);
   const message = [isCompleted ? completedDespiteCancel : '', messageOfValue(value)].filter(Boolean).join(': ');
   settle(run, 'ATTEMPT_OUTCOME_CANCELLED', message);
   if (isCompleted) run.endCause = 'END_CAUSE_COMPLETED_DESPITE_CANCEL';
 }
 
+const isSuccess = ({ outcome }: Run): boolean => outcome === 'ATTEMPT_OUTCOME_SUCCESS';
+
 /** Whether a run has done its data period in spite of a cancel. A backfill must not repeat that. */
-function isCompletedPeriod({ outcome, sawAbort, job }: Run): boolean {
-  return outcome === 'ATTEMPT_OUTCOME_SUCCESS' && !sawAbort && Boolean(job.fields.data_period);
+function isCompletedPeriod(run: Run): boolean {
+  return isSuccess(run) && !run.mayBeCutShort && Boolean(run.job.fields.data_period);
 }
 
 /** Whether a step, shard or part has done its work in spite of a cancel. A retry of its run must not repeat that. */
-function isCompletedPart({ outcome, sawAbort, job }: Run): boolean {
+function isCompletedPart(run: Run): boolean {
   // A script may exit with 0 when it is told to stop.
-  if (outcome !== 'ATTEMPT_OUTCOME_SUCCESS' || (sawAbort && job.type.startsWith('lts.'))) return false;
-  return Boolean(job.fields.parent ?? job.fields.root_run);
+  return isSuccess(run) && !run.mayBeCutShort && Boolean(run.job.fields.parent ?? run.job.fields.root_run);
 }
 
 function settleValue(run: Run, value: unknown): void {
   // A returned error counts as a thrown one.
   if (isError(value)) return settleThrown(run, value);
-  if (value instanceof Outcome) return settleUntil(run, value.outcome, value, value.retryAt);
-  const message = messageOfValue(value);
-  if (run.sawAbort) {
-    const advice = run.job.type.startsWith('lts.') ? '' : `the runner ${returnedAfterAbort}`;
-    return settle(run, 'ATTEMPT_OUTCOME_INTERRUPTED', [advice, message].filter(Boolean).join('\n'));
-  }
+  // Built-in runners return an Outcome only for work that is complete.
+  const isBuiltIn = run.mayBeCutShort && run.job.type.startsWith('lts.');
+  const isDoubtful = run.mayBeCutShort && !isBuiltIn;
+  if (value instanceof Outcome && !(isDoubtful && value.outcome === 'ATTEMPT_OUTCOME_SUCCESS'))
+    return settleUntil(run, value.outcome, value, value.retryAt);
+  const message = value instanceof Outcome ? value.message : messageOfValue(value);
+  if (run.mayBeCutShort)
+    return settle(
+      run,
+      'ATTEMPT_OUTCOME_INTERRUPTED',
+      [isBuiltIn ? '' : doneAdvice, message].filter(Boolean).join('\n'),
+    );
   const slip = passedOver(message, value);
   if (slip !== undefined) settle(run, 'ATTEMPT_OUTCOME_FAILED', slip);
   else if (value === undefined) run.outcome = 'ATTEMPT_OUTCOME_SUCCESS';
@@ -102,7 +109,11 @@ function settle(run: Run, outcome: AttemptOutcome__Output, message: string, retr
 
 function settleUntil(run: Run, outcome: AttemptOutcome__Output, given: Outcome | Error, at: number): void {
   // A runner may answer any error with a later try, and so also the abort. That must not use up its retries.
-  if (outcome === 'ATTEMPT_OUTCOME_LATER' && run.sawAbort && run.job.fields.on_worker_loss !== 'ON_WORKER_LOSS_FAIL')
+  if (
+    outcome === 'ATTEMPT_OUTCOME_LATER' &&
+    run.mayBeCutShort &&
+    run.job.fields.on_worker_loss !== 'ON_WORKER_LOSS_FAIL'
+  )
     return settle(run, 'ATTEMPT_OUTCOME_INTERRUPTED', given.message);
   settle(run, outcome, given.message, at);
   run.retryDelayMs = delayOf(given, at);

@@ -165,7 +165,10 @@ class RunnerThread {
     for (const line of message.lines ?? []) reportBuffer.line(line);
     for (const progress of message.progress ?? []) reportBuffer.progress(progress);
     if (message.ended === undefined) return;
-    readEnded(message.ended, (_handle, _startedAt, _endedAt, details) => waiting.run.settle(details));
+    readEnded(message.ended, (_handle, _startedAt, _endedAt, details) => {
+      waiting.run.settle(details);
+      waiting.run.isMarkedDone = details.isMarkedDone === true;
+    });
     waiting.resolve();
   }
 }

@@ -113,14 +113,14 @@ export class RunReports {
 
   #takeEnded(ended: EndedBatch): void {
     const { incarnation } = this.#deps.hello;
-    readEnded(ended, (handle, startedAt, endedAt, { outcome, message, endCause, truncated, retryAt }) => {
+    readEnded(ended, (handle, startedAt, endedAt, { outcome, message, endCause, truncated, retryAt, isMarkedDone }) => {
       const attempt = this.#node.attempts.byHandle(handle);
       if (attempt === undefined) return;
       this.#node.attempts.ended(attempt);
       this.progress.ended(handle);
       this.#node.lines.ended(attempt.instanceId, attempt.attempt);
       if (attempt.limit !== undefined) this.#deadlines.remove(attempt);
-      const stopped = this.stopping.endOf(attempt);
+      const stopped = isMarkedDone && outcome === 'ATTEMPT_OUTCOME_SUCCESS' ? undefined : this.stopping.endOf(attempt);
       this.stopping.ended(attempt);
       this.#node.waiting.ended(attempt);
       // The result was reported earlier, because the run did not stop in time.

@@ -8,7 +8,7 @@ import { Deadlines } from './deadlines.js';
  * Minimum wait for the end of a stopped run in milliseconds. By default it is the run's own time limit, if that is
  * longer.
  */
-const minStopWaitMs = 60_000;
+export const minStopWaitMs = 60_000;
 
 /** The end of an attempt whose run was asked to stop. */
 export interface StopOutcome {

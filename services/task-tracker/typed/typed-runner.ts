@@ -2,7 +2,7 @@ import { type Failure, failureInput } from '../../../shared/definitions/failure.
 import { messageOf } from '../../../shared/errors/lts-error.js';
 import { stringItemType } from '../../../shared/workflow/step-items.js';
 import { firstRunOf } from '../parts/first-run.js';
-import type { JobContext } from '../run/job-context.js';
+import { type JobContext, unwatched } from '../run/job-context.js';
 import { completed } from '../run/lazy-result.js';
 import { DoNotRetry, Outcome } from '../run/outcome.js';
 import { resultJson } from '../run/result-json.js';
@@ -21,7 +21,7 @@ export async function payloadOf<Output>(
 ): Promise<Output> {
   // A test may pass a context of its own.
   const runOf = async (): Promise<string> =>
-    'hasCalls' in context ? firstRunOf(context as JobContext, failedId) : (failedId ?? context.instanceId);
+    'hasCalls' in context ? firstRunOf(unwatched(context as JobContext), failedId) : (failedId ?? context.instanceId);
   let problem: string | undefined;
   for (const input of readingsOf(context, checker.type)) {
     const checked = await checker.validate(input);
@@ -52,7 +52,7 @@ export async function storedResult(
     return given instanceof Outcome ? Outcome.success(json) : json;
   } catch (error) {
     // A runner that stops halfway has no result.
-    context.signal.throwIfAborted();
+    unwatched(context).signal.throwIfAborted();
     throw new DoNotRetry(`the runner has returned, but ${messageOf(error)}`);
   }
 }

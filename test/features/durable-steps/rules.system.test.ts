@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { setTimeout } from 'node:timers/promises';
-import { describe, expect, expectTypeOf, it } from 'vitest';
+import { describe, expect, expectTypeOf, it, onTestFinished, vi } from 'vitest';
 import { z } from 'zod';
 import { runOnce } from '../../../services/embedded/testing.js';
 import {
@@ -12,6 +12,7 @@ import {
   type RunnerContext,
   StepFailed,
 } from '../../../services/task-tracker/index.js';
+import { JobContext } from '../../../services/task-tracker/run/job-context.js';
 import { jobType } from '../../../services/task-tracker/job-type.js';
 import { eventually } from '../../kit/eventually.js';
 import { type Call, job, saga, task } from './saga.js';
@@ -100,9 +101,9 @@ describe('the rules of durable steps', () => {
     const save = async (): Promise<void> => {
       if (effects.length > 0) await Promise.reject(new Error('store away'));
     };
-    const failing = (context: RunnerContext): unknown =>
-      runner(Object.defineProperty(context, 'save', { value: save }));
-    expect([(await runOnce(failing, job)).outcome, effects]).toEqual(['EXCEPTION', ['a']]);
+    const spy = vi.spyOn(JobContext.prototype, 'save', 'get').mockReturnValue(save);
+    onTestFinished(() => spy.mockRestore());
+    expect([(await runOnce(runner, job)).outcome, effects]).toEqual(['EXCEPTION', ['a']]);
   });
 });
 

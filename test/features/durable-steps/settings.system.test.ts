@@ -1,4 +1,5 @@
 /** Timeouts, retries, errors, times and logs of durable steps. */
+import { once } from 'node:events';
 import { setTimeout } from 'node:timers/promises';
 import { eventually } from '../../kit/eventually.js';
 import { expect, it } from 'vitest';
@@ -34,7 +35,7 @@ it('a timeout fails a try that hangs, and aborts its signal; another step can do
   const runner = durable(
     async ({ step }) => {
       let signal: AbortSignal | undefined;
-      const code = await step('hangs', (own) => new Promise(() => (signal = own.signal))).catch(
+      const code = await step('hangs', (own) => once((signal = own.signal), 'abort')).catch(
         (error: StepFailed) => error.code,
       );
       return [code, signal?.aborted, await step('slow', () => setTimeout(60, 'done'), { execution_timeout: 0 })];
@@ -46,7 +47,7 @@ it('a timeout fails a try that hangs, and aborts its signal; another step can do
 
 it('the timeout of a step follows the time of a test', async () => {
   const { lts, effects, after } = await saga(({ step }, _, done) =>
-    step('hangs', () => new Promise(() => done.push('began')), { execution_timeout: '1h', retries: 0 }),
+    step('hangs', ({ signal }) => (done.push('began'), once(signal, 'abort')), { execution_timeout: '1h', retries: 0 }),
   );
   await eventually(() => effects.length > 0);
   await lts.advance('2h', { whileRunning: true });

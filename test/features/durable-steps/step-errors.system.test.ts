@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { expect, it } from 'vitest';
 import { durable, Outcome, Postpone, type StepErrorHook, withHooks } from '../../../services/task-tracker/index.js';
 import { played } from '../../kit/played.js';
@@ -13,7 +14,7 @@ it('onStepError sees each failed try once, with the error itself, and cannot cha
       effects.push('charged');
     });
     await step('mail', () => Outcome.failed('no address')).catch(() => undefined);
-    await step('slow', () => new Promise(() => undefined), { execution_timeout: '5s', max_retry_times: 0 }).catch(
+    await step('slow', ({ signal }) => once(signal, 'abort'), { execution_timeout: '5s', max_retry_times: 0 }).catch(
       () => undefined,
     );
     await sleep('replay', '1h');

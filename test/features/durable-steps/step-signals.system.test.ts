@@ -5,30 +5,20 @@ import { eventually } from '../../kit/eventually.js';
 import { job } from './saga.js';
 import { scene } from '../../harness/played/scene.js';
 
-/** Each way gets the runner's signal outside of steps, and returns how a step waits for its abort. */
-const ways: [string, (signal: AbortSignal) => () => Promise<unknown>, string[]][] = [
-  ['reads it', (signal) => () => eventually(() => signal.aborted), []],
-  ['listens to it', (signal) => () => once(signal, 'abort'), []],
-  ['combines it', (signal) => () => once(AbortSignal.any([signal]), 'abort'), []],
-  [
-    'gets it from code outside of steps',
-    (signal) => {
-      const combined = AbortSignal.any([signal]);
-      return () => eventually(() => combined.aborted);
-    },
-    ['mail'],
-  ],
-];
-
-it.each(ways)("a step that stops early by the runner's signal runs again if it %s", async (_, prepare, repeated) => {
+it.each([
+  ['its own signal', 'step', false, ['page 2']],
+  ["the runner's signal", 'runner', false, ['page 2', 'mail']],
+  ['its own signal, and calls markDone', 'step', true, []],
+])('a step that returns at a stop after reading %s', async (_, source, isDone, repeated) => {
   let hasStopped = false;
   const { lts, effects, worker, startWorker, stateOf } = await scene((done) => ({
-    saga: durable(async ({ step, signal, attempt }) => {
-      const untilAbort = prepare(signal);
+    saga: durable(async (context) => {
+      const { step, attempt, markDone } = context;
       await Promise.all([
-        step('pages', async () => {
+        step('pages', async (own) => {
           done.push(`page ${attempt}`);
-          if (attempt === 1) await untilAbort();
+          if (attempt === 1) await once((source === 'step' ? own : context).signal, 'abort');
+          if (isDone) markDone();
           hasStopped = true;
         }),
         step('mail', () => (done.push('mail'), eventually(() => hasStopped))),
@@ -40,21 +30,25 @@ it.each(ways)("a step that stops early by the runner's signal runs again if it %
   await worker.drain();
   await startWorker();
   expect(await stateOf({ instance_id, node_group: 'g' })).toBe('SUCCEEDED');
-  expect(effects).toEqual(['page 1', 'mail', 'page 2', ...repeated]);
-  expect((await lts.logs(instance_id))[0]).toMatch(/step pages .*Outcome\.success\(\)/);
+  expect(effects).toEqual(['page 1', 'mail', ...repeated]);
 });
 
-it('a step that stops early by a signal that an earlier step has combined runs again', async () => {
-  const { lts, effects, worker, startWorker, stateOf } = await scene((done) => ({
-    saga: durable(async ({ step, signal, attempt }) => {
-      let combined: AbortSignal | undefined;
-      await step('connect', () => void (combined = AbortSignal.any([signal])));
-      await step('pages', () => (done.push(`page ${attempt}`), eventually(() => combined?.aborted ?? true)));
-    }),
+it.each([
+  ['ends 30 s late', '40s', 'SUCCEEDED', ['begun', 'charge', 'refund']],
+  ['goes on past the stop wait', '71s', 'FAILED', ['begun', 'charge']],
+])('a step that ignores its timeout and %s is not overtaken by its catch', async (_, time, state, expected) => {
+  const bank = Promise.withResolvers<void>();
+  const { lts, effects, stateOf } = await scene((done) => ({
+    saga: durable(({ step }) =>
+      step('charge', () => (done.push('begun'), bank.promise.then(() => done.push('charge'))), {
+        execution_timeout: '10s',
+        retries: 0,
+      }).catch(() => step('refund', () => done.push('refund'))),
+    ),
   }));
-  const { instance_id } = await lts.client.submit(job);
+  const { instance_id } = await lts.client.submit({ ...job, max_retry_times: 1 });
   await eventually(() => effects.length > 0);
-  await worker.drain();
-  await startWorker();
-  expect([await stateOf({ instance_id, node_group: 'g' }), effects]).toEqual(['SUCCEEDED', ['page 1', 'page 2']]);
+  await lts.advance(time, { whileRunning: true });
+  bank.resolve();
+  expect([await stateOf({ instance_id, node_group: 'g' }), effects]).toEqual([state, expected]);
 });

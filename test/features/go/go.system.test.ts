@@ -69,7 +69,6 @@ it('the Go module passes its own tests under the race detector', async () => {
     expect(await logOf(task, 'TestMissingRetries')).toEqual([expect.stringContaining('its type declares 3')]);
   for (const task of ['final', 'retried']) expect(await logOf(task, 'TestMissingRetries')).toEqual([]);
   expect(await logOf('plain')).toEqual(['begun a=1 g.b=2']);
-  expect(await logOf('cancelled')).toContainEqual(expect.stringContaining('returned nil after the end of its context'));
   await eventually(async () => !(await suite.lts('feedback', 'list', '--json')).includes('TestReceive'));
 });
 
@@ -118,6 +117,7 @@ describeConformance({
     'waits',
     'slots',
     'grace',
+    'mark-done',
     'abandons',
     'names',
     'batches',

@@ -254,7 +254,7 @@ func TestNilAfterCancel(t *testing.T) {
 		job.SetResult(context.Cause(running) == lts.ErrCancelled)
 		return nil
 	})
-	equal(t, resultOf(kind.Submit(ctx, client, true, lts.TaskID("cancelled"))), "true")
+	contains(t, resultOf(kind.Submit(ctx, client, true, lts.TaskID("cancelled"))), "CANCELLED: the run was cancelled: the handler has returned nil")
 	equal(t, resultOf(kind.Submit(ctx, client, false, lts.TaskID("plain"))), "false")
 	equal(t, stop(), "<nil>")
 }

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { Outcome, RunAborted, TaskTracker } from '../../../services/task-tracker/index.js';
+import { RunAborted, TaskTracker } from '../../../services/task-tracker/index.js';
 import { Caller } from '../../harness/protocol/caller.js';
 import { WorkStream } from '../../harness/protocol/work-stream.js';
 import { eventually } from '../../kit/eventually.js';
@@ -51,12 +51,13 @@ describe('one of two workers is cut off from its tracker while it runs a job', (
       nodeGroup: 'g',
       nodeId: 'cut-off',
       dataDir: join(folder, 'worker'),
-      runners: ({ signal }) =>
+      runners: ({ signal, markDone }) =>
         new Promise((resolve) => {
           told.push('begun');
           signal.addEventListener('abort', () => {
             told.push(signal.reason instanceof RunAborted ? signal.reason.why : String(signal.reason));
-            resolve(Outcome.success('done in spite of it'));
+            markDone();
+            resolve('done in spite of it');
           });
         }),
     });

@@ -22,5 +22,6 @@ describeConformance({
     'waits',
     'slots',
     'grace',
+    'mark-done',
   ],
 });

@@ -25,6 +25,7 @@ const abilities: Ability[] = [
   'json-jobs',
   'slots',
   'grace',
+  'mark-done',
   'waits',
   'durable',
 ];

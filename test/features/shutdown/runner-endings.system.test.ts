@@ -43,18 +43,62 @@ describe('a runner that returns when its worker stops', () => {
   });
 
   it.each([
-    ['LOST', 7, /return Outcome\.success\(\)\n7$/],
-    ['SUCCEEDED', Outcome.success('7'), /^7$/],
-  ])('ends %s if it runs at most once and returns %o', async (state, result, message) => {
+    ['LOST', 7, false, /call markDone\(\) before\n7$/],
+    ['LOST', Outcome.success('7'), false, /call markDone\(\) before\n7$/],
+    ['SUCCEEDED', 7, true, /^7$/],
+  ])('ends %s if it runs at most once and returns %o (markDone: %s)', async (state, result, isDone, message) => {
     const work = jobType({ type: 'work', node_group: 'g', result: z.number(), on_worker_loss: 'FAIL' });
     const { lts, effects, worker, stateOf } = await scene((done) =>
-      work.runner(async (_, { signal }) => (done.push('begun'), await once(signal, 'abort'), result)),
+      work.runner(async (_, { signal, markDone }) => {
+        done.push('begun');
+        await once(signal, 'abort');
+        if (isDone) markDone();
+        return result;
+      }),
     );
     const { instance_id } = await lts.client.submit(work.job({}));
     await eventually(() => effects.length > 0);
     await worker.drain();
     expect(await stateOf({ instance_id, node_group: 'g' })).toBe(state);
     expect((await lts.client.get({ instance_id })).message).toMatch(message);
+  });
+
+  it.each([
+    ['has not read the signal', false, ['charge']],
+    ['has only read the signal', true, ['charge', 'charge']],
+  ])('runs again unless it %s', async (_, readsSignal, charges) => {
+    const { promise: stopped, resolve: onStop } = Promise.withResolvers<void>();
+    const { lts, effects, worker, startWorker, stateOf } = await scene((done) => ({
+      work: async (context) => {
+        // The library's own use of the signal does not count.
+        await context.save(1);
+        done.push('charge');
+        await (readsSignal ? Promise.all([stopped, context.signal]) : stopped);
+      },
+      witness: ({ signal }) => (done.push('witness'), once(signal, 'abort').then(() => onStop(), onStop)),
+    }));
+    const { instance_id } = await lts.client.submit(job);
+    await lts.client.submit({ ...job, task_id: 'witness', type: 'witness', on_worker_loss: 'FAIL' });
+    await eventually(() => effects.length === 2);
+    await worker.drain();
+    await startWorker();
+    expect(await stateOf({ instance_id, node_group: 'g' })).toBe('SUCCEEDED');
+    expect(effects.filter((each) => each === 'charge')).toEqual(charges);
+  });
+
+  it('goes on elsewhere if it has caught the error of runParts', async () => {
+    const { lts, effects, worker, startWorker, stateOf } = await scene((done) => ({
+      work: async ({ runParts, scheduledTime }) => {
+        const part = { name: 'late', payload: 'part', trigger_time: scheduledTime.getTime() + 60_000 };
+        await runParts('all', [part]).then(() => done.push('report'), String);
+      },
+    }));
+    const { instance_id } = await lts.client.submit(job);
+    await lts.advance('1s');
+    await worker.drain();
+    await startWorker();
+    await lts.advance('1h');
+    expect([await stateOf({ instance_id, node_group: 'g' }), effects]).toEqual(['SUCCEEDED', ['part', 'report']]);
   });
 });
 

@@ -5,6 +5,7 @@ import { isId } from '../../../shared/ids.js';
 export const uses: Record<keyof RunnerContext, Runner> = {
   job: ({ job }) => [job.taskId, job.nodeGroup, job.type, job.text(), job.extParams, job.priority, job.limitKey],
   signal: ({ signal }) => signal.aborted,
+  markDone: ({ markDone }) => markDone(),
   log: ({ log }) => log.info('line'),
   progress: ({ progress }) => progress(0.5, 'half'),
   now: ({ now }) => Number.isInteger(now()),

@@ -28,7 +28,7 @@ _TRACE_FIELDS = {"traceparent": "trace_parent", "tracestate": "trace_state"}
 
 
 class JobContext:
-    """Has the members of Task, except those by which unfinished work could look like a success."""
+    """Has the members of Task that a typed job needs."""
 
     def __init__(self, task: Task) -> None:
         self._task = task
@@ -38,6 +38,7 @@ class JobContext:
         self.log, self.progress = task.log, task.progress
         self.sleep = self._sleep
         self.run_parts = self._run_parts
+        self.mark_done = task.mark_done
         self.save = task.save
         self.save_now = task.save_now
         self.retries_used, self.retries_left = task.retries_used, task.retries_left
@@ -134,7 +135,7 @@ class JobContext:
         ...
 
     async def astep(self, name: str, work: Callable[[str], object], *, returns: Any = Any, **options: Any) -> Any:
-        """Like `step`, for work that returns a coroutine. At its `timeout`, the coroutine is cancelled."""
+        """Like `step`, for work that returns a coroutine. At its `timeout`, it is cancelled and awaited."""
         return await run_step(self._steps, name, work, returns, options)
 
     def wait_for(self, name: str, signals: _Names, timeout: _Deadline = None) -> Received | None:

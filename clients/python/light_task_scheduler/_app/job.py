@@ -153,12 +153,13 @@ def _call_durable_job(task: Task, function: Callable[..., object], arguments: Js
 
 
 def call_job(task: Task, function: Callable[..., object], args: Any, kwargs: Json) -> object:
-    """Calls and awaits a function whose normal return is a success."""
-    task._link.return_counts, task._link.runner_package = True, package_of(function)
+    """Calls and awaits a function. Returns only if that is a success."""
+    task._link.runner_package = package_of(function)
     try:
         result = resolve(function(*args, **kwargs), task._link)
     except BaseException as raised:
         task._transactions.check_sleep(raised)
         raise
+    task._link.require_done()
     task._transactions.raise_store_error()
     return result

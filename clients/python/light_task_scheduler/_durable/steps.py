@@ -10,8 +10,9 @@ from typing import Any, Callable
 from .._app.codec import parse_exactly, read_typed
 from .._awaiting import is_on_event_loop
 from .._durations import Duration
-from .._errors import StepFailed
+from .._errors import StepFailed, Stopped
 from .._link import Link
+from .._step_try import StepTry, current_try
 from .._values import Json
 from .items import (
     Received, StepPolicy, error_report, final_error_report, policy_of, received_of, result_report, wait_report,
@@ -99,13 +100,14 @@ class Steps:
         return self.journal.ask(name, report)
 
     def _try(self, name: str, work: Callable[[str], object], key: str, policy: StepPolicy, returns: Any) -> Json:
-        token = current_step.set((self.journal, name))
+        step = StepTry()
         try:
-            value = work(key)
+            with current_step.set((self.journal, name)), current_try.set(step):
+                value = work(key)
         except (Exception, asyncio.CancelledError) as error:
             return error_report(error, policy)
-        finally:
-            current_step.reset(token)
+        if step.may_be_cut_short:
+            raise Stopped()
         if inspect.iscoroutine(value):
             value.close()
             self.journal.refuse(f"step {name} has returned a coroutine; in an async job, await astep")

@@ -194,6 +194,40 @@ func TestDurableDeadlineOfCaller(t *testing.T) {
 	equal(t, resultOf[string](t, s, run), "step ship failed: context deadline exceeded")
 }
 
+func TestDurableStepsAfterTimeout(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, 2)
+	worker := lts.NewWorker(s.client, "shop", lts.WorkerOptions{StopWait: time.Second})
+	bank, hasReturned := make(chan bool), make(chan bool, 3)
+	Order.HandleDurable(worker, func(ctx context.Context, job *lts.Job[string]) error {
+		defer func() { hasReturned <- true }()
+		_, err := lts.RunStep(ctx, "charge", func(ctx context.Context, _ string) (int, error) {
+			switch <-ctx.Done(); job.Payload {
+			case "done":
+				lts.MarkStepDone(ctx)
+			case "hangs":
+				<-bank
+			}
+			return 0, nil
+		}, lts.Retries(0), lts.Timeout(time.Millisecond))
+		if err != nil {
+			return s.effectStep(ctx, "refund "+job.Payload)
+		}
+		return nil
+	})
+	s.StartWorker(worker)
+	for _, how := range list("done", "halfway") {
+		equal(t, s.client.Wait(t.Context(), must(Order.Submit(t.Context(), s.client, how)), nil), nil)
+	}
+	err := s.client.Wait(t.Context(), must(Order.Submit(t.Context(), s.client, "hangs", lts.Retries(1))), nil)
+	equal(t, strings.Contains(fmt.Sprint(err), "FAILED: step charge still runs 1s after its timeout"), true)
+	close(bank)
+	for range 3 {
+		<-hasReturned
+	}
+	equal(t, s.effects(), list("refund halfway"))
+}
+
 func TestDurableErrorBesideSleep(t *testing.T) {
 	t.Parallel()
 	s := newShop(t, 2)

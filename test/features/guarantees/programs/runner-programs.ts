@@ -9,11 +9,11 @@ const eachFlat = (verb: string): string[] => flats.map((flat) => `${verb} ${flat
 
 export const runnerPrograms: Programs = {
   'webhook-with-signal': {
-    runners: ({ act, url, Outcome }) => ({
-      'webhook-with-signal': async ({ signal }) => {
+    runners: ({ act, url }) => ({
+      'webhook-with-signal': async ({ signal, markDone }) => {
         await fetch(url, { signal });
         await act('mark as delivered');
-        return Outcome.success();
+        markDone();
       },
     }),
     job: { on_worker_loss: 'FAIL' },

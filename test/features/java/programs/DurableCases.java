@@ -35,6 +35,7 @@ public class DurableCases {
       results();
       suspensions();
       retries();
+      hungStep();
       threads();
       mistakes();
       parts();
@@ -120,6 +121,28 @@ public class DurableCases {
       });
       return null;
     });
+  }
+
+  static void hungStep() throws InterruptedException {
+    var type = JobType.of("impatient", "charge", String.class).retries(1);
+    var bank = new CompletableFuture<String>();
+    var returned = new CountDownLatch(1);
+    try (var worker = new Worker(lts.client(), "impatient").stopWait(Duration.ofMillis(200))) {
+      worker.durableRunner(type, (none, job) -> {
+        try {
+          return refunding(job, () -> job.step("charge", String.class, ONCE.executionTimeout(Duration.ofMillis(1)), key -> bank.join()));
+        } finally {
+          returned.countDown();
+        }
+      }).start();
+      try {
+        lts.client().run(lts.client().submit(type.job(""))).result(String.class, Duration.ofMinutes(3));
+      } catch (JobFailedException failure) {
+        bank.complete("paid");
+        returned.await();
+        System.out.println("hung " + effects + " " + failure.getMessage());
+      }
+    }
   }
 
   static void threads() {

@@ -186,7 +186,9 @@ public class TestProgram {
           yield hold(job);
         } catch (InterruptedException stop) {
           if (action.name.equals("give-up")) throw new DoNotRetry("failed");
-          yield "cut short";
+          if (!"done".equals(action.text)) yield "stopped";
+          job.markDone();
+          yield done(job, "stopped");
         }
       }
       default -> throw new IllegalArgumentException(action.name);

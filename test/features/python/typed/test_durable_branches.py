@@ -1,12 +1,14 @@
 """Steps beside a sleep, and steps that their caller or a stop cancels."""
 
 import asyncio
+import contextlib
+import threading
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
 
 import pytest
 
-from light_task_scheduler import DoNotRetry, RetryLater, StepFailed, current_job
+from light_task_scheduler import DoNotRetry, JobFailed, RetryLater, StepFailed, Stopped, current_job
 
 
 def test_gathered_steps_use_only_their_own_tries(lts, app, effects):
@@ -136,6 +138,61 @@ def test_a_step_that_swallows_a_stop_is_not_done(lts, app, effects):
         lts.advance("2h")
         run.result()
     assert effects == ["stopped", "all rows"]
+
+
+@pytest.mark.parametrize("is_done, expected", [(False, ["stopped", "all rows"]), (True, ["stopped"])])
+def test_a_plain_step_that_swallows_a_stop_needs_mark_done(lts, app, effects, is_done, expected):
+    def import_rows(key):
+        try:
+            current_job().sleep(0 if effects else 3_600)
+            effects.append("all rows")
+        except Stopped:
+            effects.append("stopped")
+            if is_done:
+                current_job().mark_done()
+
+    @app.job("import", durable=True, timeout="1s", retries=1, retry_delay="1h")
+    def import_all() -> None:
+        current_job().step("rows", import_rows)
+
+    with lts.worker(app):
+        run = import_all.submit()
+        lts.advance("2h")
+        run.result()
+    assert effects == expected
+
+
+@pytest.mark.parametrize("on_own_loop", [False, True])
+@pytest.mark.parametrize("hangs", [False, True])
+def test_no_error_handling_overtakes_the_thread_of_a_step_that_has_timed_out(lts, app, effects, hangs, on_own_loop):
+    bank, refunded = threading.Event(), threading.Event()
+
+    def charge():
+        bank.wait() if hangs else refunded.wait(0.3)
+        effects.append("charge")
+
+    @app.job("order", durable=True, retries=1)
+    async def order() -> None:
+        try:
+            await current_job().astep("charge", lambda key: asyncio.to_thread(charge), timeout="50ms", retries=0)
+        except StepFailed:
+            await current_job().astep("refund", lambda key: (effects.append("refund"), refunded.set()))
+
+    def check():
+        try:
+            with pytest.raises(JobFailed, match="still runs 0.2 s after") if hangs else contextlib.nullcontext():
+                order.submit().result()
+            assert effects == ([] if hangs else ["charge", "refund"])
+        finally:
+            bank.set()
+
+    async def serve():
+        async with app.worker(**options):
+            await asyncio.to_thread(check)
+
+    options = {"stop_wait": 0.2} if hangs else {}
+    with contextlib.nullcontext() if on_own_loop else lts.worker(app, **options):
+        asyncio.run(serve()) if on_own_loop else check()
 
 
 def test_the_work_of_a_step_on_a_pool_thread_has_its_job(lts, app):

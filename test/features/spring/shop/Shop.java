@@ -65,7 +65,7 @@ public class Shop {
         while (!runner.isInterrupted() && !Thread.currentThread().isInterrupted()) LockSupport.parkNanos(50_000_000);
         if (runner.isInterrupted()) System.out.println("runner interrupted");
       });
-      // The watcher reads the runner's flag, which counts as a notice.
+      // The work below goes on after the interrupt.
       job.markDone();
       watcher.start();
       try {

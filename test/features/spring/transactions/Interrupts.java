@@ -30,27 +30,16 @@ public class Interrupts {
     job.markDone();
   }
 
-  /** The library's own calls after the commit must not count as the runner's notice. */
-  @LtsRunner("never-notices") @Transactional public void neverNotices(JobContext job) {
-    job.save(1);
+  /** Its work is complete, but nothing says so. */
+  @LtsRunner("ignores") public void ignores(JobContext job) {
     insertAround(job, rows::awaitLock);
   }
 
-  /** The JDK clears and restores the flag while it loads a class, waits without interruption, or reads the socket of a new connection. */
-  @LtsRunner("uses-the-jdk") public void usesTheJdk(JobContext job) {
-    insertAround(job, () -> {
-      rows.awaitLock();
-      new LoadedLate().run();
-      CompletableFuture.runAsync(Interrupts::pause, work -> new Thread(work).start()).join();
-    });
-  }
-
-  private static final class LoadedLate implements Runnable {
-    @Override public void run() {}
-  }
-
   @LtsRunner("future") public Future<Void> future(JobContext job) {
-    return CompletableFuture.runAsync(() -> insertAround(job, rows::awaitLock), work -> new Thread(work).start());
+    return CompletableFuture.runAsync(() -> {
+      insertAround(job, rows::awaitLock);
+      job.markDone();
+    }, work -> new Thread(work).start());
   }
 
   private void insertAround(JobContext job, Runnable pause) {

@@ -35,7 +35,7 @@ afterAll(async () => {
   await Promise.all([server.close(), postgres.stop()]);
 });
 
-function startApplication(...own: string[]): Program {
+function startApplication(): Program {
   const { host, pathname, username } = new URL(postgres.url);
   const settings = [
     `database=jdbc:postgresql://${host}${pathname}?user=${username}`,
@@ -44,7 +44,6 @@ function startApplication(...own: string[]): Program {
     'lts.timeout=3m',
     'lts.worker.grace=0',
     'lts.worker.slots=20',
-    ...own,
   ];
   const [command, ...flags] = javaWith(classes, 'spring-boot-starter');
   return new Program(command, [...flags, 'Application', ...settings.map((setting) => `--${setting}`)]);
@@ -109,18 +108,19 @@ it('no checkpoint is stored ahead of its transaction, and a Sleep commits', asyn
   expect(application.output).toContain('(polls-in-own-template): the Sleep has rolled back');
 });
 
-it('a runner that notices its interrupt and returns has not succeeded, unless it says so', async () => {
+it('a runner that returns after its interrupt has not succeeded, unless it says so', async () => {
   const styles = ['reads', 'reads-elsewhere', 'clears', 'sleeps', 'takes', 'restores', 'asks', 'saves'];
-  const finishing = ['marks-done', 'never-notices', 'uses-the-jdk', 'future', 'saves-after-commit'];
+  const finishing = ['marks-done', 'future', 'saves-after-commit'];
   const timed = { type: 'leaves', payload: 'sleeps', execution_timeout: 100 };
   const old = startApplication();
   await sql.query('select pg_advisory_lock(1)');
   for (const style of styles) await submit(style, { type: 'leaves', payload: style });
   for (const task of [...finishing, 'deployed']) await submit(task);
+  await submit('ignores', { on_worker_loss: 'FAIL' });
   await submit('cancelled', { type: 'leaves', payload: 'sleeps' });
   for (const task of [...styles, 'marks-done', 'cancelled'])
     await eventually(async () => (await rowsOf(task)).length === 2);
-  await eventually(async () => (await sql.query('select from pg_locks where not granted')).rowCount === 5);
+  await eventually(async () => (await sql.query('select from pg_locks where not granted')).rowCount === 4);
 
   await server.client.cancel(nameOf('cancelled'));
   expect.soft(await outcomeOf('cancelled')).toBe('CANCELLED [1,2]');
@@ -131,9 +131,9 @@ it('a runner that notices its interrupt and returns has not succeeded, unless it
   await outcomeOf('marks-done');
   await sql.query('select pg_advisory_unlock(1)');
   await old.exited;
-  startApplication('lts.worker.succeed-after-interrupt=true');
+  startApplication();
   for (const task of [...styles, ...finishing, 'deployed']) expect.soft(await outcomeOf(task), task).toBe(allRows);
-  expect.soft(await run('old-rule', timed)).toMatch(/^SUCCEEDED/);
+  expect.soft(await outcomeOf('ignores')).toBe('LOST [1,2,3,4,5]');
 });
 
 it('a transaction inside a durable step commits once, and one around a step or wait is refused', async () => {

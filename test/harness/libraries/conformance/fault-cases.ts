@@ -175,6 +175,27 @@ export const faultCases: readonly Case[] = [
       await finish(stage, 'given');
     },
   },
+  {
+    name: 'a return after a stop is a success only with markDone',
+    needs: ['grace', 'mark-done'],
+    setup: { grace: 0 },
+    play: async (stage) => {
+      await stage.begin('halfway', { do: 'swallow', text: '' });
+      await stage.begin('whole', { do: 'swallow', text: 'done' });
+      stage.overrule('halfway');
+      await stage.stopWorker('SIGTERM');
+      expect(await stage.ended('whole')).toBe('SUCCEEDED: stopped');
+      expect(await stage.get('halfway')).toMatchObject({ state: 'INSTANCE_STATE_READY', retry_times: 0 });
+      stage.startWorker();
+      await finish(stage, 'halfway');
+      await stage.begin('cancelled', { do: 'swallow', text: 'done' });
+      await stage.client.cancel(stage.nameOf('cancelled'));
+      expect(await stage.ended('cancelled')).toBe('SUCCEEDED: stopped');
+      expect(await stage.run('late', { do: 'swallow', text: 'done' }, { execution_timeout: 500 })).toBe(
+        'SUCCEEDED: stopped',
+      );
+    },
+  },
   ...(['SIGTERM', 'SIGKILL'] as const).map((signal): Case => ({
     name: `no child process outlives a worker that gets ${signal}`,
     needs: ['kills'],

@@ -99,6 +99,11 @@ const actions: Record<string, (context: RunnerContext, action: Action) => unknow
   crash: () => Promise.reject(Object.create(null) as Error),
   hold: (context) => hold(context, context.signal),
   block: (context) => hold(context),
+  swallow: (context, { text }) =>
+    hold(context, context.signal).catch(() => {
+      if (text === 'done') context.markDone();
+      return 'stopped';
+    }),
   fail: (_, { text }) => Outcome.failed(text),
   later: ({ attempt }) => (attempt === 1 ? new RetryLater(1) : 'again'),
   save: ({ checkpoint, save }, { text }) => checkpoint ?? save(text).then(() => Outcome.sleep(1)),

@@ -157,6 +157,14 @@ func obey(ctx context.Context, job *lts.Job[action]) (string, error) {
 		return runBatches(ctx, job)
 	case "waits":
 		return waitForMany(ctx, job)
+	case "swallow":
+		if result, err := hold(ctx, job.Attempt, func() {}); err == nil {
+			return result, nil
+		}
+		if text == "done" {
+			job.MarkDone()
+		}
+		return "stopped", nil
 	case "block":
 		ctx = context.Background()
 	case "crash":

@@ -13,7 +13,9 @@ import time
 from collections.abc import Iterator
 from typing import Any, Callable, NoReturn, Optional
 
-from light_task_scheduler import App, BatchFailed, Client, DoNotRetry, LtsError, RetryLater, Sleep, Task, current_job
+from light_task_scheduler import (
+    App, BatchFailed, Client, DoNotRetry, LtsError, RetryLater, Sleep, Stopped, Task, current_job,
+)
 from program_steps import add_steps_job
 
 kind, mode, options = sys.argv[1], sys.argv[2], json.loads(sys.argv[3])
@@ -34,6 +36,15 @@ def hold(task: Task, sleep: Callable[[float], None]) -> str:
         note("tick", task)
         sleep(0.1)
     return "released"
+
+
+def swallow(task: Task, action: Any) -> str:
+    try:
+        return hold(task, task.sleep)
+    except Stopped:
+        if action["text"] == "done":
+            task.mark_done()
+        return "stopped"
 
 
 def save(task: Task, action: Any) -> object:
@@ -106,6 +117,7 @@ actions: dict[str, Callable[[Task, Any], object]] = {
     "later": lambda task, action: throw(RetryLater(0.001)) if task.attempt == 1 else "again",
     "spawn": lambda task, action: subprocess.check_call(["/bin/sh", "-c", action["text"]]),
     "die": lambda task, action: os.kill(os.getpid(), signal.SIGKILL),
+    "swallow": swallow,
     "save": save,
     "input": lambda task, action: task.inputs[action["text"]],
     "log": log,

@@ -44,6 +44,7 @@
  *     input    [inputs] returns the input that `text` names
  *     log      [logs] logs `count` lines "NUMBER TEXT", from 0, reports the progress 0.5, and goes on as `hold`
  *     block    [abandons or kills] as `hold`, but ignores each request to stop
+ *     swallow  [mark-done] as `hold`, but when it is asked to stop, it returns "stopped". If `text` is "done", it calls `markDone` first
  *     spawn    [kills] runs `/bin/sh -c TEXT` and waits for it
  *     die      [kills] sends SIGKILL to the process in which it runs
  *     parts    [parts] adds a part of type `obey` for each member of `parts`, which maps names to payloads. With `wait`, it

@@ -56,26 +56,19 @@ final class Checkpoints {
   }
 
   void saveNow(String value) {
-    try {
-      store(next(value, COMMITTED));
-    } catch (LtsException error) {
-      attempt.reportStop();
-      throw error;
-    }
+    store(next(value, COMMITTED));
   }
 
   private void defer(String value, CompletableFuture<Void> commit) {
     if (WARNED_TYPES.add(attempt.task.getJob().getType())) {
       var text = attempt + " saves a checkpoint inside a transaction, so it is stored after the commit and dropped by a rollback;"
           + " for work that this rollback would not undo, such as a mail or an inner REQUIRES_NEW, call job.saveNow(value)";
-      RunnerThread.unrecorded(() -> Log.write(Level.WARNING, text));
+      Log.write(Level.WARNING, text);
     }
-    if (enqueue(value, commit)) commit.whenComplete((none, rollback) -> RunnerThread.unrecorded(this::storeCommitted));
+    if (enqueue(value, commit)) commit.whenComplete((none, rollback) -> storeCommitted());
     // Loops rely on their saves to end them, as a call to the scheduler would. The transaction may have committed already.
-    if (Thread.currentThread().isInterrupted() || attempt.isOver()) {
-      attempt.reportStop();
+    if (Thread.currentThread().isInterrupted() || attempt.isOver())
       throw new LtsException("CANCELLED", attempt + " must stop; the checkpoint counts only if its transaction commits", true, null);
-    }
   }
 
   /** Returns false if the value replaces one that waits for the same commit. */

@@ -14,11 +14,10 @@ final class Commits {
 
   /**
    * Makes a call that follows a commit. The committed work counts, so neither an interrupt nor the cancellation of a gRPC call
-   * that this thread serves may prevent it. The call is repeated after an interrupt. The thread stays interrupted, and its runner
-   * has not noticed that.
+   * that this thread serves may prevent it. The call is repeated after an interrupt. The thread stays interrupted.
    */
   static void runUninterrupted(Runnable call) {
-    RunnerThread.unrecorded(() -> Context.current().fork().run(() -> repeatAfterInterrupt(call)));
+    Context.current().fork().run(() -> repeatAfterInterrupt(call));
   }
 
   /** See {@link Transactions#pendingCommit}. */

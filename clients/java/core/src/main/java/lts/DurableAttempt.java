@@ -137,21 +137,19 @@ final class DurableAttempt {
   /** Refuses further calls, and waits for the open ones. Returns their names. */
   private List<String> closeCalls() {
     var unfinished = new ArrayList<String>();
-    RunnerThread.unrecorded(() -> {
-      var wasInterrupted = false;
-      synchronized (openCalls) {
-        hasCodeEnded = true;
-        unfinished.addAll(openCalls);
-        while (!openCalls.isEmpty()) {
-          try {
-            openCalls.wait();
-          } catch (InterruptedException stop) {
-            wasInterrupted = true;
-          }
+    var wasInterrupted = false;
+    synchronized (openCalls) {
+      hasCodeEnded = true;
+      unfinished.addAll(openCalls);
+      while (!openCalls.isEmpty()) {
+        try {
+          openCalls.wait();
+        } catch (InterruptedException stop) {
+          wasInterrupted = true;
         }
       }
-      if (wasInterrupted) Thread.currentThread().interrupt();
-    });
+    }
+    if (wasInterrupted) Thread.currentThread().interrupt();
     return unfinished;
   }
 

@@ -48,11 +48,12 @@ final class HeldAttempt {
   /** Whether the attempt has waited for parts. The tracker must be told so in all later extensions. */
   volatile boolean hasWaited;
 
+  /** The tries of durable steps that still run after their timeouts. */
+  final Set<StepTry> lateSteps = ConcurrentHashMap.newKeySet();
+
   /** For each batch that waits, the types of its parts. */
   private final Map<Object, Set<String>> waits = new ConcurrentHashMap<>();
-  private RunnerThread thread;
-  /** Whether a call on the context has told the runner of the stop. */
-  private boolean isStopReported;
+  private Thread thread;
   private Stop stop;
   private long stoppedAt;
   private EndTaskRequest end;
@@ -92,7 +93,7 @@ final class HeldAttempt {
   void run(Runner runner, JobContext job) {
     synchronized (this) {
       if (end != null) return;
-      thread = (RunnerThread) Thread.currentThread();
+      thread = Thread.currentThread();
     }
     var outcome = Outcomes.of(ATTEMPT_OUTCOME_EXCEPTION, "the error of the runner cannot be described");
     try {
@@ -100,7 +101,8 @@ final class HeldAttempt {
       warnOfMissingRetries(outcome.getOutcome(), job);
     } finally {
       synchronized (this) {
-        thread.reset();
+        // The next attempt on this thread must not get the interrupt.
+        Thread.interrupted();
         thread = null;
         var advice = job.hasReturned && stop != Stop.CANCELLED ? "; " + Outcomes.DONE_ADVICE : "";
         // A runner that has caught its interrupt looks like one that has finished, or has failed for good.
@@ -127,22 +129,37 @@ final class HeldAttempt {
     if (stop != null || end != null) return;
     stop = reason;
     stoppedAt = Time.now();
-    if (thread != null) thread.interruptAttempt();
+    if (thread != null) thread.interrupt();
     else finish(Outcomes.of(reason.outcome, reason.text).setNotBegun(reason.outcome == ATTEMPT_OUTCOME_INTERRUPTED));
   }
 
   /** Ends the attempt without its runner, if that has ignored its interrupt for so long. 0 means the default. */
   void abandonAfter(long stopWaitMs) {
-    long waitMs = stopWaitMs > 0 ? stopWaitMs : Math.max(60_000, task.getJob().getExecutionTimeout());
+    long waitMs = stopWaitAfter(task.getJob().getExecutionTimeout(), stopWaitMs);
     var place = new Throwable("the runner is here");
     synchronized (this) {
       // At a shutdown, the job must not go to another worker before this process has ended.
       if (stop == null || stop == Stop.SHUTDOWN || end != null || Time.now() - stoppedAt < waitMs) return;
       place.setStackTrace(thread.getStackTrace());
       finish(Outcomes.of(stop.outcome, stop.text + ", but the runner ignores its interrupt and may still be running"));
-      thread.interruptAttempt();
+      thread.interrupt();
     }
     Log.write(Level.ERROR, this + " ignores its interrupt; its slot goes to another thread\n" + Outcomes.describe(place));
+  }
+
+  /** Fails the run if a step has gone on for so long after its timeout. The runner is stopped, so no further step begins. */
+  synchronized void failForLateStep(long stopWaitMs) {
+    for (var step : lateSteps) {
+      long waitMs = stopWaitAfter(step.timeoutMs(), stopWaitMs);
+      if (stop != null || end != null || Time.now() - step.timedOutAt < waitMs) continue;
+      var text = "step " + step.name + " still runs " + waitMs + " ms after its timeout, so its outcome is unknown";
+      stop(Stop.LEASE_LOST);
+      finish(Outcomes.of(ATTEMPT_OUTCOME_FAILED, text + "; give its blocking calls a timeout"));
+    }
+  }
+
+  private static long stopWaitAfter(long timeoutMs, long stopWaitMs) {
+    return stopWaitMs > 0 ? stopWaitMs : Math.max(60_000, timeoutMs);
   }
 
   /** Whether the runner can no longer prevent another attempt by finishing its work. */
@@ -159,19 +176,8 @@ final class HeldAttempt {
     return stop != null || end != null;
   }
 
-  /** Returns {@link #mustStop} to a caller that tells the runner, which has then noticed the stop. */
-  synchronized boolean reportStop() {
-    isStopReported = mustStop();
-    return isStopReported;
-  }
-
-  synchronized boolean isStopReported() {
-    return isStopReported;
-  }
-
-  /** Whether the running runner has learned of a stop, from its thread or its context. */
-  synchronized boolean hasNoticedStop() {
-    return isStopReported || thread.hasNoticedInterrupt();
+  synchronized boolean runsOn(Thread other) {
+    return thread == other;
   }
 
   synchronized Stop stopReason() {

@@ -428,7 +428,7 @@ public final class JobContext {
 
   /** Throws a CancellationException if the work must stop. It is for code that no interrupt reaches, such as JDBC. */
   public void throwIfStopped() {
-    if (attempt.reportStop()) throw new CancellationException(attempt + " must stop");
+    if (attempt.mustStop()) throw new CancellationException(attempt + " must stop");
     currentTry().ifPresent(StepTry::throwIfTimedOut);
   }
 

@@ -50,12 +50,8 @@ final class Outcomes {
       var result = awaited(runner.run(job), job);
       if (result instanceof Throwable error) return ofError(error, job);
       job.awaitEarlierParts();
-      if (job.isMarkedDone || !job.attempt.hasNoticedStop()) {
-        job.isDone = true;
-        return ofResult(result, job);
-      }
       job.hasReturned = true;
-      if (Thread.interrupted()) return of(ATTEMPT_OUTCOME_EXCEPTION, DONE_ADVICE);
+      job.isDone = job.isMarkedDone || !job.attempt.mustStop();
       return ofResult(result, job);
     } catch (Throwable error) {
       var end = ofError(error, job);
@@ -67,8 +63,7 @@ final class Outcomes {
 
   /** Returns the value of a future, or any other result as it is. */
   static Object awaited(Object result, JobContext job) throws Exception {
-    var section = RunnerThread.enterLibrary();
-    try (section) {
+    try {
       while (result instanceof Future || result instanceof CompletionStage)
         result = await(result instanceof CompletionStage<?> stage ? stage.toCompletableFuture() : (Future<?>) result, job);
       return result;

@@ -111,12 +111,11 @@ final class PartCalls {
   }
 
   private void throwIfStopped() {
-    if (attempt.reportStop() || Thread.currentThread().isInterrupted()) throw new CancellationException(attempt + " must stop");
+    if (attempt.mustStop() || Thread.currentThread().isInterrupted()) throw new CancellationException(attempt + " must stop");
   }
 
   private CancellationException stop(Stop reason) {
     attempt.stop(reason);
-    attempt.reportStop();
     return new CancellationException(attempt + " is " + reason.text);
   }
 }

@@ -56,7 +56,7 @@ final class Session {
   private final Exchange exchange;
   private final RunLogs logs;
   /** It has no limit of its own, so that an abandoned runner is replaced. */
-  private final ExecutorService executor = Executors.newCachedThreadPool(RunnerThread::new);
+  private final ExecutorService executor = Executors.newCachedThreadPool(work -> thread("runner", true, work));
   private final List<Thread> loops = new ArrayList<>();
   private final Set<HeldAttempt> held = new LinkedHashSet<>();
   private int reserved;
@@ -269,6 +269,7 @@ final class Session {
       var canMove = attempt.isWaiting() && attempt.task.getJob().getOnWorkerLoss() != OnWorkerLoss.ON_WORKER_LOSS_FAIL;
       if (pastGrace >= 0 || isStopping() && canMove) attempt.stop(Stop.SHUTDOWN);
       attempt.abandonAfter(settings.stopWaitMs());
+      attempt.failForLateStep(settings.stopWaitMs());
     }
     wake();
     startRunners();

@@ -17,6 +17,7 @@ final class StepTry {
   final String name;
   /** Whether the step has called {@link JobContext#markDone}. */
   boolean isMarkedDone;
+  volatile long timedOutAt;
   private final JobContext job;
   private final Journal journal;
   private final StepOptions options;
@@ -48,13 +49,17 @@ final class StepTry {
     var item = StepItem.newBuilder().setName(name).setDuration(Time.now() - beganAt);
     var isLate = end();
     if (error == null && (isMarkedDone || job.isMarkedDone && !isLate)) return withResult(item, result);
-    if (error != null || isLate || hasNoticedStop()) journal.throwIfStopped();
+    journal.throwIfStopped();
     if (isLate) return item.setError(options.newFailure().setError(DurableStepError.newBuilder().setCode("STEP_TIMEOUT")
         .setMessage("timed out after " + options.timeoutMs + " ms, the executionTimeout of the step")));
     if (error == null) return withResult(item, result);
     journal.throwIfCutOff();
     throwIfCancelled(error);
     return item.setError(failureOf(error));
+  }
+
+  long timeoutMs() {
+    return options.timeoutMs;
   }
 
   synchronized void throwIfTimedOut() {
@@ -64,23 +69,22 @@ final class StepTry {
   private synchronized void timeOut() {
     if (hasEnded) return;
     isTimedOut = true;
+    timedOutAt = Time.now();
+    job.attempt.lateSteps.add(this);
     thread.interrupt();
   }
 
   /** Returns whether the try has timed out. Its interrupt must not reach the code after the step. */
   private synchronized boolean end() {
     hasEnded = true;
+    job.attempt.lateSteps.remove(this);
     if (isTimedOut) Thread.interrupted();
     return isTimedOut;
   }
 
-  private boolean hasNoticedStop() {
-    return job.attempt.isStopReported() || thread instanceof RunnerThread runner && runner.hasNoticedInterrupt();
-  }
-
   /** The application has cancelled the task of this thread, as after the failure of a sibling. The step uses no try. */
   private void throwIfCancelled(Throwable error) {
-    if (thread instanceof RunnerThread) return;
+    if (job.attempt.runsOn(thread)) return;
     if (!thread.isInterrupted() && Outcomes.findCause(error, InterruptedException.class).isEmpty()) return;
     journal.noteCancelled(name);
     thread.interrupt();

@@ -21,7 +21,6 @@ public final class Worker implements AutoCloseable {
   private final Map<String, Runner> runners = new LinkedHashMap<>();
   private final List<Hook> hooks = new ArrayList<>();
   private boolean hasShutdownHook = true;
-  private boolean succeedsAfterInterrupt;
   private int slots = 8;
   private long graceMs = 10_000;
   private long stopWaitMs;
@@ -37,8 +36,8 @@ public final class Worker implements AutoCloseable {
   }
 
   /**
-   * Registers the code of a typed job. A return is a success, unless the runner has noticed the worker's interrupt. If its work
-   * is complete all the same, it calls {@link JobContext#markDone}.
+   * Registers the code of a typed job. A return is a success; after the worker's interrupt, only with
+   * {@link JobContext#markDone}.
    */
   @SuppressWarnings("unchecked")
   public <T> Worker runner(JobType<T> type, JobType.Handler<T> handler) {
@@ -49,7 +48,6 @@ public final class Worker implements AutoCloseable {
     if (runners.containsKey(name)) throw new IllegalArgumentException("the type " + name + " has a runner already");
     return set(() -> runners.put(name, job -> {
       job.declaredRetries = type.template.fields().getMaxRetryTimes();
-      if (succeedsAfterInterrupt) job.markDone();
       return handler.run((T) job.argument(type.payloadClass), job);
     }));
   }
@@ -110,14 +108,12 @@ public final class Worker implements AutoCloseable {
     return set(() -> graceMs = Limits.millis("grace", length));
   }
 
-  /** Time after which a runner that ignores its interrupt loses its slot. Default: the job's time limit, but at least 60 s. */
+  /**
+   * Time after which a runner that ignores its interrupt loses its slot, and a step that ignores its timeout fails the run.
+   * Default: their time limit, but at least 60 s.
+   */
   public Worker stopWait(Duration length) {
     return set(() -> stopWaitMs = Limits.millis("stopWait", length));
-  }
-
-  /** Makes any return of a runner a success, also if it has noticed an interrupt. */
-  public Worker succeedAfterInterrupt() {
-    return set(() -> succeedsAfterInterrupt = true);
   }
 
   /** Takes shards too. All runners must then honour {@link JobContext#shard}. */

@@ -49,7 +49,6 @@ public record LtsProperties(
    * @param lease Time after which the jobs of a dead worker run again
    * @param tags Tags for the placement of jobs
    * @param logs Whether the lines that runners write to Logback are copied to their runs
-   * @param succeedAfterInterrupt Whether any return of a runner is a success, also if it has noticed an interrupt
    */
   public record WorkerSettings(
       @DefaultValue("true") boolean enabled,
@@ -57,6 +56,5 @@ public record LtsProperties(
       @DefaultValue("10s") @DurationUnit(ChronoUnit.SECONDS) Duration grace,
       @DefaultValue("60s") @DurationUnit(ChronoUnit.SECONDS) Duration lease,
       @DefaultValue List<String> tags,
-      @DefaultValue("true") boolean logs,
-      @DefaultValue("false") boolean succeedAfterInterrupt) {}
+      @DefaultValue("true") boolean logs) {}
 }

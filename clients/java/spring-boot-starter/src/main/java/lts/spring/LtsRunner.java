@@ -8,7 +8,7 @@ import java.lang.annotation.Target;
 
 /**
  * Makes a method of a bean the runner of a job type. It may take a payload and a {@link lts.JobContext}. A return is a
- * success, unless the method has noticed the worker's interrupt: see {@link lts.JobContext#markDone}. A returned future is awaited.
+ * success; after the worker's interrupt, only with {@link lts.JobContext#markDone}. A returned future is awaited.
  * Texts may have placeholders.
  */
 @Documented

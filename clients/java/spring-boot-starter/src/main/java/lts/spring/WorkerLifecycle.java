@@ -115,7 +115,6 @@ final class WorkerLifecycle implements SmartLifecycle, SmartInitializingSingleto
     if (own.logs() && ClassUtils.isPresent("ch.qos.logback.classic.LoggerContext", getClass().getClassLoader())) RunLogAppender.install();
     var next = new Worker(client, settings.group()).withoutShutdownHook();
     next.slots(own.slots()).grace(own.grace()).lease(own.lease()).tags(own.tags().toArray(String[]::new));
-    if (own.succeedAfterInterrupt()) next.succeedAfterInterrupt();
     context.getBeanProvider(Hook.class).orderedStream().forEach(next::around);
     runners.addTo(next);
     return next;
