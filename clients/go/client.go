@@ -112,20 +112,24 @@ func (c *Client) Close() (err error) {
 func (c *Client) now() time.Time { return testclock.Now(c.gateways[0].address) }
 
 // try makes a call once.
-func (c *Client) try(ctx context.Context, timeout time.Duration, method string, request, reply proto.Message) error {
+func (c *Client) try(
+	ctx context.Context, timeout time.Duration, method string, request, reply proto.Message, options ...grpc.CallOption,
+) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	index := c.current.Load()
-	return c.invoke(ctx, index, c.gateways[index].calls, method, request, reply)
+	return c.invoke(ctx, index, c.gateways[index].calls, method, request, reply, options...)
 }
 
 // invoke makes a call on one of the connections of the gateway with this index.
-func (c *Client) invoke(ctx context.Context, index int64, on *grpc.ClientConn, method string, request, reply proto.Message) error {
+func (c *Client) invoke(
+	ctx context.Context, index int64, on *grpc.ClientConn, method string, request, reply proto.Message, options ...grpc.CallOption,
+) error {
 	if err := c.checkProtocol(ctx, index, on); err != nil {
 		return err
 	}
 	var trailer metadata.MD
-	if err := on.Invoke(ctx, method, request, reply, grpc.Trailer(&trailer)); err != nil {
+	if err := on.Invoke(ctx, method, request, reply, append(options, grpc.Trailer(&trailer))...); err != nil {
 		return c.failed(index, err, trailer)
 	}
 	return nil
@@ -141,6 +145,12 @@ func (c *Client) failed(index int64, cause error, trailer metadata.MD) error {
 		c.turnFrom(index)
 	}
 	return err
+}
+
+// saysAlone reports whether the headers of a reply say that the only JobTracker runs behind this client's only address.
+func (c *Client) saysAlone(header metadata.MD) bool {
+	ports := header.Get("lts-alone")
+	return len(c.gateways) == 1 && len(ports) == 1 && strings.HasSuffix(c.gateways[0].address, ":"+ports[0])
 }
 
 func (c *Client) turnFrom(index int64) {

@@ -60,6 +60,11 @@ func isTransient(err error) bool {
 	return ok && failure.Transient
 }
 
+// isRefused reports whether nothing listens at the address of a call. gRPC keeps only the text of that error.
+func isRefused(err error) bool {
+	return hasReason(err, "UNREACHABLE") && strings.Contains(err.Error(), "while dialing") && strings.Contains(err.Error(), " refused")
+}
+
 // endsPolling tells whether a worker or receiver gives up. They wait out an outage, and the upgrade of an older server.
 func endsPolling(err error) bool { return !isTransient(err) && !hasReason(err, "OLDER_TRACKER") }
 

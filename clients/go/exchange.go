@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/proto"
 
 	"light-task-scheduler/lts/ltspb"
@@ -54,7 +56,9 @@ func (s *session) exchange(l *lane, request *ltspb.ExchangeTasksRequest, settle 
 	l.isBusy, s.asked = true, s.asked+asked
 	go func() {
 		var reply ltspb.ExchangeTasksResponse
-		err := s.client.try(s.ctx, timeout, "/lts.v1.TaskService/ExchangeTasks", request, &reply)
+		var header metadata.MD
+		err := s.client.try(s.ctx, timeout, "/lts.v1.TaskService/ExchangeTasks", request, &reply, grpc.Header(&header))
+		hasReply := err == nil
 		answers := make([]*ltspb.ExchangeAnswer, items)
 		copy(answers, slices.Concat(reply.Ends, reply.Extends))
 		for i, answer := range answers {
@@ -63,6 +67,9 @@ func (s *session) exchange(l *lane, request *ltspb.ExchangeTasksRequest, settle 
 			}
 		}
 		s.post(func() {
+			if hasReply {
+				s.isServerAlone = s.client.saysAlone(header)
+			}
 			failures := l.failures
 			*l, s.asked = lane{}, s.asked-asked
 			if err != nil {
@@ -181,10 +188,15 @@ func (s *session) sendExtensions() {
 	if len(sent) == 0 {
 		return
 	}
-	s.exchange(&s.extensions, request, func(answers []*ltspb.ExchangeAnswer, _ error) {
+	s.exchange(&s.extensions, request, func(answers []*ltspb.ExchangeAnswer, err error) {
+		// The only JobTracker grants a whole lease when it is back.
+		isServerDown := s.isServerAlone && isRefused(err)
 		for i, h := range sent {
 			switch answer := answers[i]; {
 			case answer == nil:
+				if isServerDown {
+					h.renewedAt = now
+				}
 				continue
 			case answer.Error != nil, answer.Stop == ltspb.StopReason_STOP_REASON_OVER:
 				h.dropLease(ErrLeaseLost)

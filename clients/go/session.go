@@ -38,6 +38,8 @@ type session struct {
 	// graceUntil is zero until the shutdown.
 	graceUntil time.Time
 	refusal    error
+	// isServerAlone is true if the last reply has come from the process of the only JobTracker.
+	isServerAlone bool
 }
 
 func newSession(ctx context.Context, w *Worker, handlers map[string]Handler, offer *ltspb.TakeTasksRequest) *session {

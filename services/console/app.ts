@@ -1,8 +1,10 @@
+import type { RequestListener } from 'node:http';
 import { getRequestListener } from '@hono/node-server';
 import { checkServerCertificate, consoleFiles, type Identity } from '../../shared/access/access-folder.js';
 import { watchFolder } from '../../shared/access/access-warnings.js';
 import { LastGood } from '../../shared/access/last-good.js';
 import { formatAddress } from '../../shared/config/address.js';
+import { announceAloneOverHttp } from '../../shared/grpc/lone-server.js';
 import { serveHttp } from '../../shared/http/serve-http.js';
 import type { Logger } from '../../shared/log/logger.js';
 import { reportToProbes } from '../../shared/probes/probe-reports.js';
@@ -23,10 +25,17 @@ export interface RunningConsole {
   drain(): Promise<void>;
 }
 
+interface ConsoleDeps {
+  log: Logger;
+  clock?: Clock;
+  /** Whether the only JobTracker runs in this process. */
+  isAlone?: boolean;
+}
+
 /** Starts the console, even if the gateway is down. Rejects with CONFIG_INVALID. */
 export async function startConsole(
   config: ConsoleConfig,
-  { log, clock = systemClock }: { log: Logger; clock?: Clock },
+  { log, clock = systemClock, isAlone }: ConsoleDeps,
 ): Promise<RunningConsole> {
   const { access, listen } = config;
   const identity = access === undefined ? undefined : new LastGood(() => readIdentity(access, clock), clock);
@@ -34,12 +43,14 @@ export async function startConsole(
   const answer = getRequestListener(
     createRoutes(config, { gateway, polls: new Polls(gateway, clock), log, clock }).fetch,
   );
-  const server = await serveHttp(listen, identity, (request, response) => void answer(request, response), clock).catch(
-    (error: unknown) => {
-      gateway.close();
-      throw error;
-    },
-  );
+  const serve: RequestListener = (request, response) => {
+    if (isAlone) announceAloneOverHttp(request, response);
+    void answer(request, response);
+  };
+  const server = await serveHttp(listen, identity, serve, clock).catch((error: unknown) => {
+    gateway.close();
+    throw error;
+  });
   const warnings = access === undefined ? undefined : watchFolder(access, log, clock);
   // Ready also without its gateway: its pages then say what is wrong.
   const probes = reportToProbes(() => ({ unready: '' }));

@@ -32,6 +32,8 @@ export interface JobClientDeps {
    */
   registry?: Registry;
   clock?: Clock;
+  /** Whether the only JobTracker runs in this process. */
+  isAlone?: boolean;
 }
 
 /** A running gateway. */
@@ -58,7 +60,7 @@ const sendingTimeoutMs = 10_000;
  */
 export async function startJobClient(
   config: JobClientConfig,
-  { log, registry: given, clock = systemClock }: JobClientDeps,
+  { log, registry: given, clock = systemClock, isAlone }: JobClientDeps,
 ): Promise<RunningJobClient> {
   const { zookeeper: connect, zookeeperTls: tls, zookeeperLogin: login, cluster } = config;
   const isOwn = given === undefined && connect !== undefined;
@@ -66,7 +68,7 @@ export async function startJobClient(
   const registry = given ?? own;
   const access = openAccess(config);
   const deps = openDeps(config, registry, log, clock);
-  const ports = new Ports(log, clock);
+  const ports = new Ports(log, clock, isAlone ? config.listen.port : undefined);
   const reports = new GatewayReports(deps);
   const serving = serve(ports, { ...deps, reports }, config, log, access?.tokens);
   const port = await ports.open(config, access).catch(async (error: unknown) => {

@@ -64,6 +64,8 @@ export interface JobTrackerDeps {
 export interface RunningJobTracker {
   /** Address on which it listens, as host:port. */
   readonly address: string;
+  /** Whether it has no registry, so that no other tracker can take over. */
+  readonly isAlone: boolean;
   /** Rejects when the store has failed permanently. End the process then, so that another tracker takes over. */
   readonly closed: Promise<void>;
   /** Returns its metrics in the text format of Prometheus. */
@@ -133,6 +135,7 @@ export async function startJobTracker(config: JobTrackerConfig, deps: JobTracker
     metrics: () => tracker.deps.metrics.text(),
     handleFailures: () => tracker.deps.failureHandlers.pass(),
     saveCounts: () => tracker.deps.counter.save(),
+    isAlone: registryOf(config) === 'none',
     nextDue: (until) => tracker.nextDue(until),
     outsideWork: () => outsideWork(tracker.deps),
     drain: async () => {
@@ -237,7 +240,8 @@ async function accessOf({ access, requireCertificate }: JobTrackerConfig): Promi
 
 async function endpointOf(config: JobTrackerConfig, deps: JobTrackerDeps, tracker: Tracker): Promise<Endpoint> {
   const { log, clock = systemClock, inProcess, replica } = deps;
-  if (replica === undefined) return inProcess ? inProcessEndpoint(clock) : portEndpoint(config, log, clock);
+  if (replica === undefined)
+    return inProcess ? inProcessEndpoint(clock) : portEndpoint(config, log, clock, registryOf(config) === 'none');
   const findHost = async (): Promise<string> => replica.host ?? (await postgresOf(config)).localHost();
   return (await import('./rpc/replica-endpoint.js')).replicaEndpoint(findHost, replica.port, tracker.deps, log);
 }

@@ -83,12 +83,13 @@ async function openConsole(
   config: StandaloneConfig,
   gateway: string,
   log: Logger,
+  isAlone: boolean,
 ): Promise<RunningConsole | NoConsoleReason> {
   if (config.consoleListen === 'none') return undefined;
   const own = { listen: config.consoleListen, target: parseAddress(gateway) ?? config.listen };
   const settings = settingsFor(consoleSettings, config, { ...own, ...accessOf(config, 'gateway') });
   try {
-    return await startConsole(settings, { log: log.child({ part: 'console' }) });
+    return await startConsole(settings, { log: log.child({ part: 'console' }), isAlone });
   } catch (error) {
     log.warn('console.skipped', { why: messageOf(error) });
     return messageOf(error);
@@ -116,10 +117,14 @@ export async function startServers(
   let linkedUrl = '';
   const tracker = started.add(await startTracker(config, log, () => linkedUrl, embedding));
   const own = { trackers: [parseAddress(tracker.address) ?? config.trackerListen], ...accessOf(config, 'gateway') };
+  const { isAlone } = tracker;
   const gateway = started.add(
-    await startJobClient(settingsFor(jobClientSettings, config, own), { log: log.child({ part: 'job-client' }) }),
+    await startJobClient(settingsFor(jobClientSettings, config, own), {
+      log: log.child({ part: 'job-client' }),
+      isAlone,
+    }),
   );
-  const pages = await openConsole(config, gateway.address, log);
+  const pages = await openConsole(config, gateway.address, log, isAlone);
   if (typeof pages === 'object')
     // No browser can open a wildcard address.
     linkedUrl = started

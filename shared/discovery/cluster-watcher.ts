@@ -1,11 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { ClientReadableStream, ServiceError } from '@grpc/grpc-js';
+import type { ClientReadableStream, Metadata, ServiceError } from '@grpc/grpc-js';
 import { connectionText } from '../errors/connection-text.js';
+import { reasonKey } from '../errors/grpc-status.js';
 import { messageOf } from '../errors/lts-error.js';
 import { contract } from '../grpc/contract.js';
 import type { ClusterMap__Output } from '../grpc/generated/lts/v1/ClusterMap.js';
 import type { WatchClusterResponse__Output } from '../grpc/generated/lts/v1/WatchClusterResponse.js';
 import { openStreamClient } from '../grpc/channel.js';
+import { saysAlone } from '../grpc/lone-server.js';
 import { firstResponseTimeoutMs } from '../grpc/options.js';
 import type { Logger } from '../log/logger.js';
 import type { Registry, Subscription } from '../registry/registry.js';
@@ -60,6 +62,8 @@ interface Watch {
   address: string;
   call: ClientReadableStream<WatchClusterResponse__Output>;
   timer: Timer;
+  /** Whether its response headers say that the only tracker runs there. */
+  isAlone?: boolean;
   close(): void;
 }
 
@@ -85,6 +89,9 @@ export class ClusterWatcher {
   #skippedAddress: string | undefined;
   #hintTimer: Timer | undefined;
   #doubtsHints = false;
+  /** The address that has sent the last map, if the only tracker runs there. */
+  #loneAddress: string | undefined;
+  #onLoneTrackerDown: (() => void) | undefined;
   #closed = false;
 
   constructor(options: ClusterWatcherOptions) {
@@ -176,6 +183,11 @@ export class ClusterWatcher {
     return { close: () => void this.#listeners.delete(own) };
   }
 
+  /** Sets the listener for each refused connection to the only tracker. Until it is back, no job goes to another worker. */
+  onLoneTrackerDown(listener: () => void): void {
+    this.#onLoneTrackerDown = listener;
+  }
+
   close(): void {
     this.#closed = true;
     this.#unreached.close();
@@ -236,7 +248,11 @@ export class ClusterWatcher {
       },
     };
     call.on('data', (response: WatchClusterResponse__Output) => this.#take(watch, response));
-    call.on('error', (error) => this.#onStreamLost(watch, endReason(error)));
+    call.on('metadata', (headers: Metadata) => (watch.isAlone = saysAlone(headers, address)));
+    call.on('error', (error) => {
+      if (address === this.#loneAddress && isRefusal(error)) this.#onLoneTrackerDown?.();
+      this.#onStreamLost(watch, endReason(error));
+    });
     call.on('end', () => this.#onStreamLost(watch, 'the tracker ended the stream'));
     return watch;
   }
@@ -245,6 +261,9 @@ export class ClusterWatcher {
     const map = relays ? relayMap(watch.address) : sent;
     if (this.#watch !== watch || map === null) return;
     watch.timer.cancel();
+    // Another address may be that of a standby, which takes over.
+    const isOnlyAddress = this.#options.trackers?.length === 1;
+    this.#loneAddress = watch.isAlone && isOnlyAddress ? watch.address : undefined;
     const known = this.#routes.map;
     if (known === undefined || map.version > known.version || (relays && !this.#watching)) this.#setMap(map);
     else if (!isDeepStrictEqual(map, known))
@@ -328,6 +347,11 @@ function relayMap(address: string): ClusterMap__Output {
     trackers: [{ node_id: address, address, leader: false }],
     owners: [{ partition: 0, node_id: address }],
   };
+}
+
+/** Whether nothing listens at the called address. The error of a server has a reason. */
+function isRefusal({ details, metadata }: Partial<ServiceError>): boolean {
+  return details?.includes('ECONNREFUSED') === true && metadata?.get(reasonKey).length === 0;
 }
 
 function endReason(error: Error): string {

@@ -29,6 +29,10 @@ class Exchange:
             raise LtsError("BAD_REPLY", "the reply does not answer each item")
         return reply
 
+    def is_lone_server_down(self, error: Exception) -> bool:
+        """Whether the error of a call shows that the only JobTracker is down."""
+        return self._client._consoles.is_lone_server_down(error)
+
     def leave_group(self, is_gone: bool) -> Json:
         return self._post("LeaveGroup", {"process_id": self._origin["process_id"], "gone": is_gone}, GOODBYE_TIMEOUT)
 

@@ -138,6 +138,11 @@ class Consoles:
         self._checked: set[int] = set()
         self._idle: list[tuple[http.client.HTTPConnection, float]] = []
         self._pid = os.getpid()
+        # Whether the last exchange was answered by the process of the only JobTracker, at the only address.
+        self._is_server_alone = False
+
+    def is_lone_server_down(self, error: Exception) -> bool:
+        return self._is_server_alone and isinstance(error.__cause__, ConnectionRefusedError)
 
     def post(self, method: str, body: bytes, timeout: float) -> Json:
         """Makes one try. A console gets no call before it has passed the check of the protocol."""
@@ -199,6 +204,8 @@ class Consoles:
         self._release(index, connection, has_failed=status >= 500)
         if status != 200:
             raise LtsError(refusal, reply.get("message", f"status {status}"), status)
+        if method == "TaskService/ExchangeTasks":
+            self._is_server_alone = self.count == 1 and response.getheader("lts-alone") == str(connection.port)
         return reply
 
     def _connection(self, index: int, timeout: float) -> http.client.HTTPConnection:

@@ -211,6 +211,10 @@ class Session:
         if kind == "ends":
             self._ends_with_poll, self.gather_until = 0, now + min(now - at, _MAX_GATHER_SECONDS)
         if isinstance(reply, Exception):
+            # The only JobTracker grants a whole lease when it is back.
+            if kind == "extends" and self._exchange.is_lone_server_down(reply):
+                for attempt in items:
+                    attempt.renewed_at = at
             return self._on_failure(kind, items, reply)
         self._poll_failures = 0
         self._max_bytes = min(self._max_bytes + 256, MAX_CALL_BYTES)

@@ -7,6 +7,7 @@ import type { ServerAccess } from '../../../shared/access/server-access.js';
 import type { Address } from '../../../shared/config/address.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import type { InProcessServer } from '../../../shared/grpc/in-process-server.js';
+import { announceAloneOverHttp } from '../../../shared/grpc/lone-server.js';
 import { maxMessageBytes } from '../../../shared/grpc/options.js';
 import { type HttpServer, serveHttp } from '../../../shared/http/serve-http.js';
 import { refuseCrossSite } from '../../../shared/json-api/guard.js';
@@ -20,13 +21,15 @@ export interface JsonApiDeps {
   access: ServerAccess | undefined;
   log: Logger;
   clock: Clock;
+  /** Whether the only JobTracker runs in this process. */
+  isAlone?: boolean;
 }
 
 /** Serves the unary methods of the gateway as JSON over HTTP. Rejects with CONFIG_INVALID. */
 export function serveJsonApi(
   listen: Address,
   allowedHosts: readonly string[],
-  { handlers, access, log, clock }: JsonApiDeps,
+  { handlers, access, log, clock, isAlone }: JsonApiDeps,
 ): Promise<HttpServer> {
   const app = new Hono();
   app.use(refuseCrossSite(allowedHosts, access !== undefined));
@@ -37,7 +40,15 @@ export function serveJsonApi(
   answerFailures(app, log);
   const answer = getRequestListener(app.fetch);
   const tls = access && new LastGood(access.readTls, clock);
-  return serveHttp(listen, tls, (request, response) => void answer(request, response), clock);
+  return serveHttp(
+    listen,
+    tls,
+    (request, response) => {
+      if (isAlone) announceAloneOverHttp(request, response);
+      void answer(request, response);
+    },
+    clock,
+  );
 }
 
 function handle(handlers: InProcessServer, call: HttpCall, context: Context): Promise<Buffer> {

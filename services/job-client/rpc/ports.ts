@@ -2,6 +2,7 @@ import type { Server } from '@grpc/grpc-js';
 import type { ServerAccess } from '../../../shared/access/server-access.js';
 import { InProcessServer } from '../../../shared/grpc/in-process-server.js';
 import { createServer, serveAt, shutDown } from '../../../shared/grpc/listen.js';
+import { announcingAlone } from '../../../shared/grpc/lone-server.js';
 import { addProtocolService } from '../../../shared/grpc/protocol-service.js';
 import type { HttpServer } from '../../../shared/http/serve-http.js';
 import type { Logger } from '../../../shared/log/logger.js';
@@ -14,9 +15,12 @@ export class Ports {
   readonly #handlers: InProcessServer;
   readonly #log: Logger;
   readonly #clock: Clock;
+  readonly #alonePort: number | undefined;
   #http: HttpServer | undefined;
 
-  constructor(log: Logger, clock: Clock) {
+  /** @param alonePort the port for gRPC, if the only JobTracker runs in this process */
+  constructor(log: Logger, clock: Clock, alonePort?: number) {
+    this.#alonePort = alonePort;
     this.#grpc = createServer(log);
     this.#handlers = new InProcessServer(clock);
     addProtocolService(this.#handlers, log);
@@ -30,7 +34,7 @@ export class Ports {
   }
 
   addService(...service: Parameters<Server['addService']>): void {
-    this.#grpc.addService(...service);
+    (this.#alonePort === undefined ? this.#grpc : announcingAlone(this.#grpc, this.#alonePort)).addService(...service);
     this.#handlers.addService(...service);
   }
 
@@ -38,7 +42,13 @@ export class Ports {
   async open(config: JobClientConfig, access: ServerAccess | undefined): Promise<number> {
     if (config.httpListen !== 'none') {
       const { serveJsonApi } = await import('./json-api.js');
-      const deps = { handlers: this.#handlers, access, log: this.#log, clock: this.#clock };
+      const deps = {
+        handlers: this.#handlers,
+        access,
+        log: this.#log,
+        clock: this.#clock,
+        isAlone: this.#alonePort !== undefined,
+      };
       this.#http = await serveJsonApi(config.httpListen, config.allowedHosts, deps);
     }
     return serveAt(config, this.#grpc, access?.credentials, this.#log).catch(async (error: unknown) => {

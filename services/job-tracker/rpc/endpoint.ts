@@ -11,6 +11,7 @@ import {
   serveAt,
   shutDown,
 } from '../../../shared/grpc/listen.js';
+import { announcingAlone } from '../../../shared/grpc/lone-server.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
 
@@ -32,11 +33,12 @@ export function portEndpoint(
   settings: ListenSettings & { reflection: boolean | undefined },
   log: Logger,
   clock: Clock,
+  isAlone = false,
 ): Endpoint {
   const server = createServer(log);
   const { host, port } = settings.listen;
   return {
-    server,
+    server: isAlone ? announcingAlone(server, port) : server,
     requireFree: () => requireFree(host, port),
     listen: async (health, credentials) => {
       health.addTo(server);

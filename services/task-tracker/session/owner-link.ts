@@ -34,6 +34,7 @@ export interface OwnerMap {
   forgetOwner(address: string): void;
   recordUnreachable(address: string): void;
   onChange(listener: () => void): Subscription;
+  onLoneTrackerDown?(listener: () => void): void;
   close(): void;
 }
 

@@ -65,7 +65,8 @@ export interface WorkerNodeDeps {
  *
  * On failure: a lost stream costs only the slots granted on it. Runs go on; the next Owns gets an Inventory that lists
  * them and all unsettled results again. After the tracker's grace time without any stream the runs are aborted as lost,
- * for they may have been given to others; what they still return is recorded as late. A tracker whose epoch is below the
+ * for they may have been given to others; what they still return is recorded as late. That time begins anew whenever the
+ * only tracker refuses a connection (`shared/grpc/lone-server.ts`). A tracker whose epoch is below the
  * remembered one was displaced: its tasks are refused and its stream is closed.
  */
 export class WorkerNode implements SessionHost {
@@ -116,6 +117,7 @@ export class WorkerNode implements SessionHost {
       clock,
       log,
     });
+    deps.owners.onLoneTrackerDown?.(() => this.#restartGrace());
     this.link.follow();
   }
 
@@ -346,9 +348,16 @@ export class WorkerNode implements SessionHost {
     this.link.closed(session, error);
     if (this.link.owned === undefined) {
       this.#deps.post({ kind: 'disconnected' });
-      this.#lostTimer ??= this.#deps.clock.after(this.#graceMs, () => this.abortAll('lost'), { unref: true });
+      if (this.#lostTimer === undefined) this.#restartGrace();
     }
     this.#changed();
+  }
+
+  /** Counts the time after which runs are aborted as lost from now. */
+  #restartGrace(): void {
+    if (this.link.owned !== undefined) return;
+    this.#lostTimer?.cancel();
+    this.#lostTimer = this.#deps.clock.after(this.#graceMs, () => this.abortAll('lost'), { unref: true });
   }
 
   #changed(): void {

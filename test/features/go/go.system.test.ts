@@ -118,6 +118,7 @@ describeConformance({
     'slots',
     'grace',
     'mark-done',
+    'restarts',
     'abandons',
     'names',
     'batches',

@@ -41,6 +41,7 @@ const library: Library = {
     'slots',
     'grace',
     'mark-done',
+    'restarts',
     'abandons',
     'names',
     'submit-many',

@@ -23,5 +23,6 @@ describeConformance({
     'slots',
     'grace',
     'mark-done',
+    'restarts',
   ],
 });

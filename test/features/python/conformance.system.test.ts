@@ -26,6 +26,7 @@ const abilities: Ability[] = [
   'slots',
   'grace',
   'mark-done',
+  'restarts',
   'waits',
   'durable',
 ];

@@ -26,6 +26,8 @@ export type Ability =
   | 'slots'
   /** Stops its runners after the grace time, and gives their jobs back. */
   | 'grace'
+  /** Lets its jobs run on while the only server is down. */
+  | 'restarts'
   /** Has `markDone`. */
   | 'mark-done'
   /** Frees the slot of a runner that ignores a stop. */

@@ -61,7 +61,38 @@ async function cancelRunning(stage: Stage): Promise<void> {
   expect(await stage.ended('cancelled')).toMatch(/^CANCELLED/);
 }
 
+/** Keeps the only server away for longer than the lease and the grace time. */
+async function restartServer(stage: Stage, stop: () => Promise<unknown>): Promise<void> {
+  await stage.begin('export', { do: 'hold' }, { on_worker_loss: 'FAIL' });
+  await stop();
+  await stage.ticks('export', 70);
+  await stage.server.launch();
+  await finish(stage, 'export');
+  expect(stage.count('start', 'export')).toBe(1);
+}
+
 export const faultCases: readonly Case[] = [
+  ...[false, true].map((isOrderly): Case => ({
+    name: `a job outlasts a long restart of the only server (${isOrderly ? 'stopped' : 'killed'})`,
+    needs: ['restarts'],
+    isLong: !isOrderly,
+    setup: { server: 'impatient', lease: shortLease, usesGateway: !isOrderly },
+    play: (stage) => restartServer(stage, () => (isOrderly ? stage.server.stop() : stage.server.kill())),
+  })),
+  {
+    name: 'a runner stops with its lease if its proxy before the only server refuses connections',
+    needs: ['restarts'],
+    isLong: true,
+    setup: { server: 'impatient', lease: shortLease, hasProxy: true, usesGateway: true },
+    play: async (stage) => {
+      await stage.begin('cut', { do: 'hold' }, { on_worker_loss: 'FAIL' });
+      stage.proxy.close();
+      await stage.silent('cut');
+      expect(await stage.ended('cut')).toMatch(/^LOST/);
+      await stage.stopWorker('SIGKILL');
+      await stage.start();
+    },
+  },
   {
     name: 'a result outlasts a proxy that hangs',
     isLong: true,

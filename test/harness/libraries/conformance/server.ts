@@ -59,6 +59,10 @@ export class Server {
     return out;
   }
 
+  async stop(): Promise<void> {
+    await this.#process?.stop();
+  }
+
   async kill(): Promise<void> {
     this.#process?.kill();
     await this.#process?.exited();

@@ -8,6 +8,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import java.net.ConnectException;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -21,12 +22,14 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import lts.proto.ExchangeTasksResponse;
 import lts.proto.GetInstanceRequest;
 import lts.proto.ProtocolServiceGrpc;
 
 /** The connections to the gateways. Calls go to one of them until it fails. */
 final class Gateways {
   private static final Metadata.Key<String> TOKEN = Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+  private static final Metadata.Key<String> ALONE = Metadata.Key.of("lts-alone", Metadata.ASCII_STRING_MARSHALLER);
   /** Timeout of the check of the protocol before a stream. */
   private static final long CHECK_MS = 10_000;
 
@@ -45,6 +48,8 @@ final class Gateways {
   /** Indexes of the gateways that know the protocol of this library. */
   private final Set<Integer> checked;
   private Waits waits;
+  /** Whether the last exchange was answered by the process of the only JobTracker, at the only address. */
+  private volatile boolean isServerAlone;
   /** The error of a call after the close. */
   volatile String closedReason = "the client is closed";
 
@@ -71,6 +76,12 @@ final class Gateways {
   <Q, R> R call(MethodDescriptor<Q, R> method, Q request, long timeoutMs) throws InterruptedException {
     var deadline = Deadline.after(timeoutMs, TimeUnit.MILLISECONDS);
     return unary(checkedGateway(deadline), method, request, deadline);
+  }
+
+  /** Whether this error shows that the only JobTracker is down. A timeout of the connection is a ConnectException too. */
+  boolean isLoneServerDown(LtsException error) {
+    var failure = Outcomes.findCause(error, ConnectException.class);
+    return isServerAlone && failure.filter(cause -> String.valueOf(cause.getMessage()).contains("refused")).isPresent();
   }
 
   /** Opens a stream. At its end, {@code result} gets the last reply or the error. */
@@ -112,9 +123,16 @@ final class Gateways {
     var call = channel.newCall(method, CallOptions.DEFAULT.withDeadline(deadline));
     call.start(new ClientCall.Listener<R>() {
       private R reply;
+      private String alonePort;
+
+      @Override
+      public void onHeaders(Metadata given) {
+        alonePort = given.get(ALONE);
+      }
 
       @Override
       public void onMessage(R message) {
+        if (message instanceof ExchangeTasksResponse) isServerAlone = addresses.size() == 1 && addresses.get(0).endsWith(":" + alonePort);
         reply = message;
         onReply.accept(message);
         call.request(1);

@@ -242,11 +242,22 @@ final class Session {
         bytes += attempt.extension.getSerializedSize();
       }
       long sentAt = Time.now();
-      var reply = exchange.call(request, Math.min(leaseMs / 3, 10_000));
+      var reply = callExtensions(request, sentAt);
       for (int at = 0; at < batch.size(); at++) obey(batch.get(at), reply.getExtends(at), sentAt);
       answers.addAll(reply.getExtendsList());
     }
     Exchange.requireAnswered(answers);
+  }
+
+  /** The only JobTracker grants a whole lease when it is back, so its absence renews the leases of the runners. */
+  private ExchangeTasksResponse callExtensions(ExchangeTasksRequest.Builder request, long sentAt) throws InterruptedException {
+    try {
+      return exchange.call(request, Math.min(leaseMs / 3, 10_000));
+    } catch (LtsException error) {
+      if (client.gateways.isLoneServerDown(error))
+        attempts().stream().filter(attempt -> attempt.isStarted).forEach(attempt -> attempt.renewedAt = sentAt);
+      throw error;
+    }
   }
 
   private static void obey(HeldAttempt attempt, ExchangeAnswer answer, long sentAt) {
