@@ -36,9 +36,12 @@ export const pythonVersion = '3.15';
 export const pythonPrefix: string = join(homedir(), `.cache/lts-test-python-${pythonVersion}`);
 /** The packages of PyPI in that environment. application.long.test.ts runs Django with psycopg 3 instead. */
 export const pythonPackages: readonly string[] = [
+  'aiosqlite',
   'celery',
   'django',
   'flake8',
+  // SQLAlchemy's asyncio needs it.
+  'greenlet',
   'grpcio',
   'mypy',
   // Celery's transport for Redis imports it.
@@ -47,6 +50,7 @@ export const pythonPackages: readonly string[] = [
   'protobuf',
   'psycopg2-binary',
   'redis',
+  'sqlalchemy',
 ];
 const versionCheck = `import sys; assert sys.version_info >= (${pythonVersion.replace('.', ', ')})`;
 const packagesCheck = `import importlib.metadata as m; [m.distribution(each) for each in ${JSON.stringify(pythonPackages)}]`;

@@ -11,6 +11,14 @@ from typing import Any
 from ._http import client_sockets
 from ._logs import logger
 
+# PQTRANS_INERROR of libpq, as psycopg 2 and 3 report it.
+_TRANSACTION_IN_ERROR = 3
+
+
+def is_aborted_on_postgres(driver_connection: object) -> bool:
+    """After a failed statement, PostgreSQL answers a commit by a rollback, and its drivers report a success."""
+    return getattr(getattr(driver_connection, "info", None), "transaction_status", None) == _TRANSACTION_IN_ERROR
+
 
 def django_connections() -> list[Any]:
     """Returns those of this thread."""

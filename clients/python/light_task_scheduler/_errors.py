@@ -1,9 +1,17 @@
 """The exceptions that the library raises, and those by which runners choose an outcome."""
 
 import math
+from contextvars import ContextVar
+from typing import TYPE_CHECKING, Callable
 
 from ._durations import Duration, seconds_of
 from ._values import Json
+
+if TYPE_CHECKING:
+    from ._sqlalchemy import Commit
+
+#: Returns the commit of the caller's open writes in SQLAlchemy, if it has any.
+open_commit: ContextVar[Callable[[], Commit | None]] = ContextVar("open_commit", default=lambda: None)
 
 
 class LtsError(Exception):
@@ -72,6 +80,13 @@ class Sleep(RetryLater):
 
     def __init__(self, seconds: Duration | None = None, message: str = "asked to sleep") -> None:
         super().__init__(seconds, message)
+        self._commit = open_commit.get()()
+
+    def _lost_writes_error(self, may_still_commit: bool = False) -> RuntimeError | None:
+        """A sleep uses no retry, so without its writes the run could repeat the same work for ever."""
+        if (commit := self._commit) and (commit.is_rolled_back or commit.awaited and not may_still_commit):
+            return RuntimeError("the job cannot sleep, because that rolls back its writes; commit or roll back first")
+        return None
 
 
 class Stopped(BaseException):

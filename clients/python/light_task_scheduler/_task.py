@@ -155,7 +155,7 @@ class Task:
     def save(self, value: object) -> None:
         """Saves a JSON value of at most 64 KiB for later attempts. Raises ATTEMPT_OVER if another one has the run.
 
-        Inside Django's `atomic()`, the value is stored after the commit, and dropped by a rollback.
+        In a transaction of Django or SQLAlchemy, the value is stored after the commit, and dropped by a rollback.
         """
         number, text = self._begin_save(value)
         if not self._transactions.defer(number, text, partial(self._store, number, text)):

@@ -1,21 +1,20 @@
-"""Makes the checkpoints and the Sleep of one attempt follow the transactions of Django."""
+"""Makes the checkpoints and the Sleep of one attempt follow the transactions of Django and SQLAlchemy."""
 
 import sys
 from contextvars import Context, ContextVar
 from functools import partial, wraps
 from typing import Any, Callable, NamedTuple
 
-from ._connections import django_connections
-from ._errors import Sleep, deciding_error
+from ._connections import django_connections, is_aborted_on_postgres
+from ._errors import Sleep, deciding_error, open_commit
 from ._link import Link
 from ._logs import logger
+from ._sqlalchemy import AttemptWrites, Commit
 
 _DEFERRED_SAVE_WARNING = (
-    "a checkpoint that is saved inside atomic() is stored after the commit, and dropped by a rollback; "
+    "a checkpoint that is saved inside a transaction is stored after the commit, and dropped by a rollback; "
     "use save_now for work that this rollback would not undo, such as a mail"
 )
-# PQTRANS_INERROR of libpq, as psycopg 2 and 3 report it.
-_TRANSACTION_IN_ERROR = 3
 # The job types for which this process has given that warning.
 _warned_types: set[str] = set()
 _current_transactions: ContextVar[Transactions | None] = ContextVar("current_transactions", default=None)
@@ -31,6 +30,10 @@ class _Commit:
             connection.on_commit(callback)
             # Django skips the callbacks after one that fails, so this one goes before those of the application.
             connection.run_on_commit.insert(0, connection.run_on_commit.pop())
+
+    @property
+    def awaited(self) -> int:
+        return len(self._awaited)
 
     @property
     def is_rolled_back(self) -> bool:
@@ -49,11 +52,15 @@ class _Commit:
 class _DeferredSave(NamedTuple):
     number: int
     text: str
-    commit: _Commit
+    commits: list[_Commit | Commit]
+
+    @property
+    def is_rolled_back(self) -> bool:
+        return any(each.is_rolled_back for each in self.commits)
 
 
 class Transactions:
-    """Without Django, no transaction is ever open, and nothing is deferred."""
+    """Without those libraries, no transaction is ever open, and nothing is deferred."""
 
     def __init__(self, link: Link, job_type: str) -> None:
         self._link = link
@@ -61,6 +68,7 @@ class Transactions:
         self._runner_connections: list[Any] = []
         # Saves that are newer than the stored one, the newest last. Some may be rolled back.
         self._deferred: list[_DeferredSave] = []
+        self.writes = AttemptWrites()
         self._stored_number = 0
         self._store_error: Exception | None = None
         # The Sleep whose transaction was rolled back with a checkpoint, if there is one.
@@ -71,18 +79,17 @@ class Transactions:
         self._runner_connections = django_connections()
         _current_transactions.set(self)
         _let_sleeps_commit()
+        self.writes.begin()
+        open_commit.set(self.writes.commit_of_caller)
 
     def defer(self, number: int, text: str, store: Callable[[], None]) -> bool:
         """Plans `store` for after the commit. Returns False if no transaction is open."""
         self.raise_store_error()
-        connections = self._open_connections()
-        if not connections:
-            return False
-        self._warn_of_deferred_save()
+        commits: list[_Commit | Commit] = []
 
         def after_commit() -> None:
             # The newest save of a commit is stored first, and replaces the others.
-            if number <= self._stored_number:
+            if number <= self._stored_number or any(each.awaited or each.is_rolled_back for each in commits):
                 return
             # An error here would make Django skip the application's own callbacks.
             try:
@@ -90,8 +97,14 @@ class Transactions:
             except Exception as error:
                 self._store_error = error
 
-        self._deferred.append(_DeferredSave(number, text, _Commit(connections, after_commit)))
-        return True
+        if connections := self._open_connections():
+            commits.append(_Commit(connections, after_commit))
+        if commit := self.writes.commit_of_all(after_commit):
+            commits.append(commit)
+        if commits:
+            self._warn_of_deferred_save()
+            self._deferred.append(_DeferredSave(number, text, commits))
+        return bool(commits)
 
     def deferred_text(self) -> str | None:
         """Returns the newest deferred checkpoint that no rollback has dropped."""
@@ -115,21 +128,23 @@ class Transactions:
         if checkpoint:
             _mark_if_aborted(sys.modules["django.db.transaction"].get_connection(using))
         commit()
-        if sleep and checkpoint and checkpoint.commit.is_rolled_back:
+        if sleep and checkpoint and checkpoint.is_rolled_back:
             self._futile_sleep = sleep
 
-    def check_sleep(self, raised: BaseException) -> None:
+    def check_sleep(self, raised: BaseException, *, may_still_commit: bool = False) -> None:
         """Raises if a Sleep would repeat the same work for ever. Other exceptions need no check."""
         sleep = deciding_error(raised)
         if not isinstance(sleep, Sleep):
             return
         self.raise_store_error()
+        if error := sleep._lost_writes_error(may_still_commit):
+            raise error
         if sleep is self._futile_sleep:
             # A sleep uses no retry, so the run could repeat the same work for ever.
             raise RuntimeError("the job cannot sleep, because a rollback has dropped its last checkpoint")
 
     def _newest_deferred(self) -> _DeferredSave | None:
-        return next((each for each in reversed(self._deferred) if not each.commit.is_rolled_back), None)
+        return next((each for each in reversed(self._deferred) if not each.is_rolled_back), None)
 
     def _open_connections(self) -> list[Any]:
         connections = dict.fromkeys([*django_connections(), *self._runner_connections])
@@ -145,10 +160,9 @@ class Transactions:
 
 
 def _mark_if_aborted(connection: Any) -> None:
-    """After a failed statement, PostgreSQL answers a commit by a rollback, which Django would take for a commit."""
-    status = getattr(getattr(connection.connection, "info", None), "transaction_status", None)
+    """Django would take the rollback of an aborted transaction for a commit."""
     # The release of a savepoint fails with an error instead.
-    if connection.vendor == "postgresql" and status == _TRANSACTION_IN_ERROR and not connection.savepoint_ids:
+    if is_aborted_on_postgres(connection.connection) and not connection.savepoint_ids:
         connection.needs_rollback = True
 
 

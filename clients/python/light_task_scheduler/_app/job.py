@@ -158,7 +158,7 @@ def call_job(task: Task, function: Callable[..., object], args: Any, kwargs: Jso
     try:
         result = resolve(function(*args, **kwargs), task._link)
     except BaseException as raised:
-        task._transactions.check_sleep(raised)
+        task._transactions.check_sleep(raised, may_still_commit=True)
         raise
     task._link.require_done()
     task._transactions.raise_store_error()

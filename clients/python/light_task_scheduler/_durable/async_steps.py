@@ -138,6 +138,7 @@ async def _try(
         # Models of some async libraries are awaitables whose result is themselves.
         while inspect.isawaitable(value) and value is not (value := await value):
             pass
+        steps.require_committed(name)
     except (Exception, asyncio.CancelledError) as error:
         return error_report(error, policy)
     except BaseException as error:

@@ -92,6 +92,8 @@ def final_error_report(message: str, code: str) -> Json:
 
 def error_report(raised: BaseException, policy: StepPolicy) -> Json:
     error = deciding_error(raised)
+    if isinstance(error, Sleep):
+        error = error._lost_writes_error() or error
     code = getattr(error, "code", None)
     stack = "".join(traceback.format_exception(type(raised), raised, raised.__traceback__))
     texts = {

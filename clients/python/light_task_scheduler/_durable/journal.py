@@ -13,7 +13,9 @@ from typing import NoReturn
 from .._client import Client
 from .._connections import django_connections
 from .._ended_parts import Failures
-from .._errors import DoNotRetry, LtsError, Sleep, StepFailed, Stopped, Suspended, deciding_error, members_of
+from .._errors import (
+    DoNotRetry, LtsError, Sleep, StepFailed, Stopped, Suspended, deciding_error, members_of, open_commit,
+)
 from .._http import CALL_TIMEOUT
 from .._link import Link
 from .._texts import name_refusal
@@ -287,6 +289,14 @@ class Journal:
             self.refuse(
                 f"{name} is called inside atomic(), whose rollback would undo the work of steps that count as done; "
                 "open the transaction inside a step"
+            )
+        self.refuse_open_writes(f"{name} is called inside a transaction of SQLAlchemy")
+
+    def refuse_open_writes(self, what: str) -> None:
+        if open_commit.get()():
+            self.refuse(
+                f"{what}, whose rollback would undo work that counts as done; "
+                "begin and commit each transaction inside one step"
             )
 
     def _key_of(self, name: str) -> str:

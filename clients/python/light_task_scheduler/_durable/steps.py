@@ -90,6 +90,10 @@ class Steps:
         except (TypeError, ValueError) as error:
             self.journal.refuse(f"step {name}: {error}")
 
+    def require_committed(self, name: str) -> None:
+        """Call it in the context of a step whose work has returned."""
+        self.journal.refuse_open_writes(f"step {name} has returned inside a transaction of SQLAlchemy")
+
     def refuse_on_event_loop(self, name: str) -> None:
         if is_on_event_loop():
             advice = "await astep, asleep, await_for, areceive or arun_parts"
@@ -104,6 +108,7 @@ class Steps:
         try:
             with current_step.set((self.journal, name)), current_try.set(step):
                 value = work(key)
+                self.require_committed(name)
         except (Exception, asyncio.CancelledError) as error:
             return error_report(error, policy)
         if step.may_be_cut_short:

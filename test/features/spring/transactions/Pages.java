@@ -53,12 +53,32 @@ public class Pages {
     noTransaction(job);
   }
 
-  /** It has no checkpoint, and may be a correct poll. */
+  /** Its Sleep rolls back no write. */
   @LtsRunner("polls-in-own-template") public void pollsInOwnTemplate(JobContext job) {
     new TransactionTemplate(manager).executeWithoutResult(status -> {
       if (job.task().getAttempt() == 1) throw shortSleep();
       rows.insert(job, 1);
     });
+  }
+
+  @LtsRunner("writes-in-own-template") public void writesInOwnTemplate(JobContext job) {
+    new TransactionTemplate(manager).executeWithoutResult(status -> insertAndSleepOnce(job));
+  }
+
+  @LtsRunner("asks-for-rollback") public void asksForRollback(JobContext job) {
+    new TransactionTemplate(manager).executeWithoutResult(status -> {
+      if (job.task().getAttempt() == 1) status.setRollbackOnly();
+      insertAndSleepOnce(job);
+    });
+  }
+
+  @LtsRunner("declares-rollback") @Transactional(rollbackFor = Sleep.class) public void declaresRollback(JobContext job) {
+    insertAndSleepOnce(job);
+  }
+
+  private void insertAndSleepOnce(JobContext job) {
+    rows.insert(job, job.task().getAttempt());
+    if (job.task().getAttempt() == 1) throw shortSleep();
   }
 
   @LtsRunner("fails-once") @Transactional public void failsOnce(JobContext job) {

@@ -94,7 +94,6 @@ it('no checkpoint is stored ahead of its transaction, and a Sleep commits', asyn
   expect.soft(application.output).toContain('checkpoints [1, 2, 1, 4, 5, 6, 5]');
   for (const type of ['sleeps-in-runner', 'reads-back'])
     expect.soft(application.output.match(new RegExp(`WARN.*\\(${type}\\).*saveNow`, 'g')), type).toHaveLength(1);
-  expect.soft(application.output).not.toContain('Sleep has rolled back');
 
   for (const task of ['sleeps-in-own-template', 'sleep-rolls-back']) {
     expect.soft(await run(task, retry), task).toBe('FAILED []');
@@ -102,10 +101,13 @@ it('no checkpoint is stored ahead of its transaction, and a Sleep commits', asyn
   }
   expect.soft(await run('refused-save')).toBe('FAILED [1]');
   expect.soft(await messageOf('refused-save')).toMatch(/is not stored.*INVALID_ARGUMENT/);
+  expect.soft(await run('writes-in-own-template')).toBe('FAILED []');
+  expect.soft(await messageOf('writes-in-own-template')).toContain('cannot sleep, because that has rolled back');
+  for (const task of ['asks-for-rollback', 'declares-rollback'])
+    expect.soft(await run(task), task).toBe('SUCCEEDED [2]');
   expect(await run('polls-in-own-template')).toBe('SUCCEEDED [1]');
   application.child.kill('SIGTERM');
   await application.exited;
-  expect(application.output).toContain('(polls-in-own-template): the Sleep has rolled back');
 });
 
 it('a runner that returns after its interrupt has not succeeded, unless it says so', async () => {

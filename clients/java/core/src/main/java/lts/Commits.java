@@ -4,6 +4,7 @@ import io.grpc.Context;
 import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 
 /** Ties calls to the commit of the application's transaction. */
 final class Commits {
@@ -23,6 +24,11 @@ final class Commits {
   /** See {@link Transactions#pendingCommit}. */
   static Optional<CompletableFuture<Void>> pending() {
     return TRANSACTIONS.pendingCommit();
+  }
+
+  /** See {@link Transactions#watchSleep}. */
+  static BooleanSupplier watchSleep() {
+    return TRANSACTIONS.watchSleep();
   }
 
   private static void repeatAfterInterrupt(Runnable call) {

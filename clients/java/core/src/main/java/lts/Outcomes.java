@@ -23,6 +23,8 @@ final class Outcomes {
       "the runner has returned after an interrupt; if its work is complete, call job.markDone()";
   static final String SLEEP_ADVICE =
       "throw the Sleep after the transaction or inside @Transactional, and save work outside the database with job.saveNow";
+  static final String LOST_WRITES = "the runner cannot sleep, because that has rolled back its transaction;"
+      + " throw the Sleep after the transaction or inside @Transactional, or make the transaction read-only";
   /** Causes can form a circle. */
   private static final int MAX_CAUSES = 20;
 
@@ -139,7 +141,7 @@ final class Outcomes {
   private static EndTaskRequest.Builder ofSleep(Sleep sleep, JobContext job) {
     var loss = job.checkpoints.loss();
     if (loss.isPresent()) return of(ATTEMPT_OUTCOME_EXCEPTION, "the runner cannot sleep, because " + loss.get());
-    if (sleep.isRolledBack()) warn(job, "the Sleep has rolled back its transaction; " + SLEEP_ADVICE);
+    if (sleep.hasLostWrites()) return of(ATTEMPT_OUTCOME_EXCEPTION, LOST_WRITES);
     return of(ATTEMPT_OUTCOME_SLEEPS, sleep.getMessage()).setDelay(sleep.delayMs);
   }
 

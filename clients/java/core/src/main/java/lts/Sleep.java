@@ -1,7 +1,7 @@
 package lts;
 
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 
 /**
  * Throw it in a runner to begin again after this time or at a new signal, without using a retry. With the Spring starter, it
@@ -11,15 +11,15 @@ public final class Sleep extends RuntimeException {
   private static final long serialVersionUID = 1;
 
   final long delayMs;
-  /** The commit of the transaction in which the runner has asked to sleep, or null. */
-  private final transient CompletableFuture<Void> commit = Commits.pending().orElse(null);
+  private final transient BooleanSupplier hasLostWrites = Commits.watchSleep();
 
   public Sleep(Duration length) {
     super("asked to sleep");
     delayMs = length.isNegative() ? 1 : Limits.millis("length", length);
   }
 
-  boolean isRolledBack() {
-    return commit != null && commit.isCompletedExceptionally();
+  /** A sleep uses no retry, so without its writes the run would repeat the same work for ever. */
+  boolean hasLostWrites() {
+    return hasLostWrites != null && hasLostWrites.getAsBoolean();
   }
 }

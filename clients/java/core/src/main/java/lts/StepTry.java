@@ -109,6 +109,7 @@ final class StepTry {
     var failure = options.newFailure().setError(detailsOf(error));
     if (error instanceof DoNotRetry) return failure.setOutcome(ATTEMPT_OUTCOME_FAILED);
     if (error instanceof RetryLater later) return failure.setOutcome(ATTEMPT_OUTCOME_LATER).setDelay(later.delayMs);
+    if (error instanceof Sleep sleep && sleep.hasLostWrites()) return failure.setError(detailsOf(error).setMessage(Outcomes.LOST_WRITES));
     if (error instanceof Sleep sleep) return failure.setOutcome(ATTEMPT_OUTCOME_SLEEPS).setDelay(sleep.delayMs);
     return failure;
   }

@@ -57,7 +57,7 @@ final class PendingCommit implements TransactionSynchronization {
 
   @Override
   public void beforeCommit(boolean isReadOnly) {
-    if (AbortedTransactions.isCurrentAborted()) commit.cancel(false);
+    if (PostgresTransactions.isCurrentAborted()) commit.cancel(false);
   }
 
   /** A method that an after-commit listener calls joins the ended transaction. Spring calls this, and then reports an unknown status. */

@@ -10,6 +10,7 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.context.annotation.Bean;
+import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.interceptor.DelegatingTransactionAttribute;
 import org.springframework.transaction.interceptor.NoRollbackRuleAttribute;
@@ -32,6 +33,12 @@ final class SleepCommits {
       var source = interceptor.getTransactionAttributeSource();
       if (source != null) interceptor.setTransactionAttributeSource(new Source(source));
     });
+  }
+
+  @Bean
+  static SmartInitializingSingleton ltsSleepRollbacks(ListableBeanFactory beans) {
+    return () -> beans.getBeansOfType(ConfigurableTransactionManager.class, false, false).values()
+        .forEach(manager -> manager.addListener(new SleepRollbacks()));
   }
 
   @Bean
@@ -76,8 +83,10 @@ final class SleepCommits {
     @Override
     public boolean rollbackOn(Throwable error) {
       if (!isSleep(error)) return declared.rollbackOn(error);
-      return declared instanceof RuleBasedTransactionAttribute ruled
+      var isNamed = declared instanceof RuleBasedTransactionAttribute ruled
           && ruled.getRollbackRules().stream().anyMatch(rule -> rule.getDepth(error) == 0 && !(rule instanceof NoRollbackRuleAttribute));
+      if (isNamed) SleepRollbacks.expectRollback();
+      return isNamed;
     }
   }
 

@@ -2,6 +2,7 @@ package lts.spring;
 
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import lts.Transactions;
 import org.springframework.util.ClassUtils;
 
@@ -13,5 +14,10 @@ public final class SpringTransactions implements Transactions {
   @Override
   public Optional<CompletableFuture<Void>> pendingCommit() {
     return HAS_SPRING_TX && PendingCommit.isPossible() ? Optional.of(PendingCommit.shared()) : Optional.empty();
+  }
+
+  @Override
+  public BooleanSupplier watchSleep() {
+    return HAS_SPRING_TX && PendingCommit.isPossible() ? SleepRollbacks.watch() : () -> false;
   }
 }

@@ -7,27 +7,46 @@ import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
 
-/**
- * Recognizes a transaction of PostgreSQL in which a statement has failed. PostgreSQL answers its commit by a rollback, but the
- * driver and Spring report a success.
- */
-final class AbortedTransactions {
+/** Reads the state of this thread's transaction, if that is one of PostgreSQL. */
+final class PostgresTransactions {
   private static final boolean HAS_POSTGRES =
       isPresent("org.postgresql.core.BaseConnection") && isPresent("org.springframework.jdbc.datasource.ConnectionHolder");
 
-  private AbortedTransactions() {}
+  private PostgresTransactions() {}
 
-  /** Asks only the driver, and not the server. */
+  /**
+   * Whether a statement has failed. PostgreSQL then answers the commit by a rollback, but the driver and Spring report a success.
+   * It asks only the driver, and not the server.
+   */
   static boolean isCurrentAborted() {
     return HAS_POSTGRES && TransactionSynchronizationManager.getResourceMap().values().stream().anyMatch(Postgres::isAborted);
   }
 
+  /** Whether the server confirms that nothing was written. Any other resource, such as an EntityManager, may hold changes. */
+  static boolean hasCurrentOnlyRead() {
+    var resources = TransactionSynchronizationManager.getResourceMap().values();
+    return HAS_POSTGRES && !resources.isEmpty() && resources.stream().allMatch(Postgres::hasOnlyRead);
+  }
+
   private static boolean isPresent(String className) {
-    return ClassUtils.isPresent(className, AbortedTransactions.class.getClassLoader());
+    return ClassUtils.isPresent(className, PostgresTransactions.class.getClassLoader());
   }
 
   /** The JVM loads this class, and the optional libraries with it, only at its first use. */
   private static final class Postgres {
+    static boolean hasOnlyRead(Object resource) {
+      if (!(resource instanceof ConnectionHolder holder) || holder.getConnectionHandle() == null) return false;
+      try {
+        var connection = holder.getConnection();
+        if (!connection.isWrapperFor(BaseConnection.class)) return false;
+        try (var statement = connection.createStatement(); var row = statement.executeQuery("SELECT txid_current_if_assigned()")) {
+          return row.next() && row.getString(1) == null;
+        }
+      } catch (SQLException unknown) {
+        return false;
+      }
+    }
+
     static boolean isAborted(Object resource) {
       if (!(resource instanceof ConnectionHolder holder) || holder.getConnectionHandle() == null) return false;
       try {
