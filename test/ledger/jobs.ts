@@ -115,7 +115,7 @@ export function runnersOf(ledger: Ledger, host: Host, digest: Runner): Runners {
 type Progress = Record<number, true>;
 
 async function runLines(context: RunnerContext, ledger: Ledger, host: Host): Promise<unknown> {
-  const { job, signal, signals, instanceId } = context;
+  const { job, signals, instanceId } = context;
   const { name, kind, lines = [], progress, onAbort } = JSON.parse(job.extParams['work'] ?? '') as Work;
   const place = `${name}/${kind === 'items' ? job.text() : (context.shard?.index ?? 0)}`;
   const done: Progress = {
@@ -123,8 +123,8 @@ async function runLines(context: RunnerContext, ledger: Ledger, host: Host): Pro
   };
   for (const [i, line] of lines.entries()) {
     if (done[i]) continue;
-    if (onAbort === 'return' && signal.aborted) return undefined;
-    if (onAbort === 'throw') signal.throwIfAborted();
+    if (onAbort === 'return' && context.signal.aborted) return undefined;
+    if (onAbort === 'throw') context.signal.throwIfAborted();
     if (line === 'signal' && signals[name] === undefined) return Outcome.sleep();
     if (line === 'broken' && !ledger.isRepaired) throw new DoNotRetry('broken');
     if (line === 'effect') await ledger.perform(`${place}/${i}`, host);
@@ -136,6 +136,7 @@ async function runLines(context: RunnerContext, ledger: Ledger, host: Host): Pro
     if (line === 'postpone') throw new Postpone(minuteMs);
     if (line === 'flaky') throw new Error('flaky');
   }
+  if (onAbort !== 'ignore') context.markDone();
   return undefined;
 }
 

@@ -101,7 +101,7 @@ describe('the rules of durable steps', () => {
     const save = async (): Promise<void> => {
       if (effects.length > 0) await Promise.reject(new Error('store away'));
     };
-    const spy = vi.spyOn(JobContext.prototype, 'save', 'get').mockReturnValue(save);
+    const spy = vi.spyOn(JobContext.prototype as { save: unknown }, 'save', 'get').mockReturnValue(save);
     onTestFinished(() => spy.mockRestore());
     expect([(await runOnce(runner, job)).outcome, effects]).toEqual(['EXCEPTION', ['a']]);
   });

@@ -68,10 +68,10 @@ it.each([
 ])('a part that %s after the end of its run is paid once by only_failed', async (_, stops, expected) => {
   const gate = { isOpen: false };
   const { lts, effects } = await scene((done) => ({
-    pay: async ({ signal }) => {
+    pay: async (context) => {
       done.push('began');
       await eventually(() => gate.isOpen);
-      if (!stops || !signal.aborted) done.push('paid');
+      if (!stops || !context.signal.aborted) done.push('paid');
     },
     work: async ({ addParts }) => {
       await addParts([{ name: '1', type: 'pay' }]);

@@ -211,17 +211,23 @@ print(*(job.submit(kind).result() for job in jobs for kind in ('cause', 'kept', 
     expect([stateOf(wrong), wrong.attempt, wrong.message]).toEqual(['FAILED', 1, ...having('lines is 7')]);
   });
 
-  it('succeed by a return, also after a stop, whose check raises', async () => {
+  it('succeed by a return after a stop only with mark_done', async () => {
     command('stops', 'shop:app');
     const code = `
 raised, caught, awaited = cancels.submit(False), cancels.submit(True), acancels.submit()
-print(fails(raised.result)); print(caught.result(), awaited.result())
+print(fails(raised.result)); print(caught.result()); print(fails(awaited.result))
 with app.testing(attempt=2, checkpoint=[[1]]):
     job = current_job()
     print(hasattr(job, 'stopped'), job.attempt, type(job.checkpoint[0]), job.save(5), job.checkpoint)
 print(fails(current_job))`;
     expect(await lines('stops', code)).toEqual(
-      having('INSTANCE_STATE_CANCELLED', 'finished finished', "False 2 <class 'list'> None 5", 'no job runs here'),
+      having(
+        'INSTANCE_STATE_CANCELLED',
+        'finished',
+        'call mark_done()',
+        "False 2 <class 'list'> None 5",
+        'no job runs here',
+      ),
     );
   });
 

@@ -63,10 +63,10 @@ export const durablePrograms: Programs = {
   },
   'signal-in-an-earlier-step': {
     runners: ({ act, durable, url }) => ({
-      'signal-in-an-earlier-step': durable(async ({ step, signal }) => {
-        const limited = (): AbortSignal => AbortSignal.any([signal, AbortSignal.timeout(600_000)]);
-        await step('rate', async () => (await fetch(url, { signal })).status);
-        await step('tax', async () => (await fetch(url, { signal: limited() })).status);
+      'signal-in-an-earlier-step': durable(async ({ step }) => {
+        const limited = (signal: AbortSignal): AbortSignal => AbortSignal.any([signal, AbortSignal.timeout(600_000)]);
+        await step('rate', async ({ signal }) => (await fetch(url, { signal })).status);
+        await step('tax', async ({ signal }) => (await fetch(url, { signal: limited(signal) })).status);
         await step('transfer', () => act('transfer'));
       }),
     }),

@@ -140,7 +140,7 @@ public class DurableCases {
       } catch (JobFailedException failure) {
         bank.complete("paid");
         returned.await();
-        System.out.println("hung " + effects + " " + failure.getMessage());
+        System.out.println("> hung " + effects + " " + failure.getMessage());
       }
     }
   }

@@ -48,6 +48,7 @@ def cancels(catches: bool) -> str:
     except Stopped:
         if not catches:
             raise
+    current_job().mark_done()
     return "finished"
 
 
