@@ -73,7 +73,8 @@ describe('a runner that returns when its worker stops', () => {
         // The library's own use of the signal does not count.
         await context.save(1);
         done.push('charge');
-        await (readsSignal ? Promise.all([stopped, context.signal]) : stopped);
+        if (readsSignal) expect(context.signal).toBeInstanceOf(AbortSignal);
+        await stopped;
       },
       witness: ({ signal }) => (done.push('witness'), once(signal, 'abort').then(() => onStop(), onStop)),
     }));
