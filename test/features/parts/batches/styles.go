@@ -153,6 +153,7 @@ func book(ctx context.Context, job *lts.Job[string]) error {
 	b.write("", job.Fields.Type+" "+customer+"\n")
 	b.write("."+job.Fields.TaskId, "")
 	job.SetResult(customer + " 4711")
+	job.MarkDone()
 	return b.err
 }
 
