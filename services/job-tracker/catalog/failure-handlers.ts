@@ -67,6 +67,11 @@ const pageSize = 50;
 /** Maximum length of the message. */
 const maxMessageLength = 8_000;
 
+/** Returns the id of the job that handles the failure of an ended run. */
+export function handlerIdOf({ id, endedAt }: Pick<InstanceRow, 'id' | 'endedAt'>): string {
+  return derivedId(`failure of ${id}`, endedAt);
+}
+
 /** Returns the handlers by group and type. Of two entries for one type, the first by name counts. */
 export function handlersByGroup(catalog: Catalog): Map<string, Handlers> {
   const groups = new Map<string, Handlers>();
@@ -198,7 +203,7 @@ export class FailureHandlers {
   /** Returns false if the run needs no further job. Throws if the job is refused for now. */
   async #admit(run: InstanceRow, handler: FailureHandler__Output): Promise<boolean> {
     const { store, admission } = this.#deps;
-    const id = derivedId(`failure of ${run.id}`, run.endedAt);
+    const id = handlerIdOf(run);
     if ((await store.status.findInstance({ id })) !== undefined) return false;
     const { job: bytes, runState } = (await store.status.findInstance({ id: run.id })) ?? {};
     const job = bytes && decodeJob(bytes);

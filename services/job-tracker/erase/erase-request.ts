@@ -38,19 +38,21 @@ export async function eraseJobs(
     checkStart?.({ workflow: { steps: [{ job: { node_group: group } }] } });
     return true;
   };
-  const verdicts = await eraseRuns(deps, rows, { nodeGroup, reaches, isDryRun });
+  const verdicts = await eraseRuns(deps, rows, { nodeGroup, reaches, withCopies: true, isDryRun });
   if (id !== '' && verdicts[0]?.kind === 'spared')
     throw new LtsError('NOT_ENDED', `run ${id} cannot be erased yet: ${verdicts[0].reason}`);
-  const erased = rows.filter((_row, i) => !isDryRun && verdicts[i]?.kind === 'erased');
+  const copies = verdicts.flatMap((verdict) => (verdict.kind === 'erased' ? verdict.copies : []));
+  const all = new Map([...rows, ...copies.filter((copy) => !copy.erased)].map((row) => [row.id, row]));
+  const erased = [...all.values()].filter((_row, i) => !isDryRun && verdicts[i]?.kind !== 'spared');
   const ids = new Set(erased.map((row) => row.id));
   let [reached, until] = [0, 0];
-  for (const { seq, endedAt } of erased.toReversed()) {
+  for (const { seq, endedAt } of erased.toSorted((a, b) => a.seq - b.seq)) {
     // One search serves the runs that ended at about the same time.
     if (endedAt + commitLagMs <= until) continue;
     until = endedAt + 2 * commitLagMs;
     reached = await eraseDuplicates(deps, nodeGroup, Math.max(seq, reached), until, ids);
   }
-  const jobs = rows.map((row, i) => ({
+  const jobs = [...all.values()].map((row, i) => ({
     instance: toInstance(
       { ...row, job: undefined, message: '', ...(ids.has(row.id) && { erased: true }) },
       deps.groups,

@@ -1,8 +1,8 @@
 /*
- * Erases ended runs with their parts and steps.
+ * Erases ended runs with their parts and steps, and with the runs that have copies of their payload.
  *
  * Order: the check that nothing needs a run, and its erasure, happen under the lock of its repairs, so no rerun starts in
- * between. Parts go before their run, so a call that was cut off finds the run again. A rerun that comes to erased work
+ * between. Parts and copies go before their run, so a call that was cut off finds the run again. A rerun that comes to erased work
  * nevertheless, such as from another group, is refused (rerun/history/erased-work.ts).
  */
 import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
@@ -15,6 +15,7 @@ import { outermostRunOf } from '../status/enclosing-run.js';
 import type { QueueStore } from '../store/queue-store.js';
 import { rerunIdOf } from '../store/rerun-id.js';
 import type { InstanceRow } from '../store/status-store.js';
+import { copiesOf, type End, firstOfChain } from './copies.js';
 
 export interface EraseDeps {
   store: Pick<QueueStore, 'erase' | 'status'>;
@@ -27,13 +28,13 @@ export interface EraseOptions {
   nodeGroup: string;
   /** Whether the steps in another group are erased too. It may throw. */
   reaches: (nodeGroup: string) => boolean;
+  /** Whether the retries and failure handlers go with their run. Otherwise each waits for its own time. */
+  withCopies?: boolean;
   isDryRun?: boolean;
 }
 
-type End = Pick<InstanceRow, 'id' | 'endedAt'>;
-
-/** The verdict on one run. `erased` has the ids of the run and of all below it; a dry run only lists them. */
-export type Erasure = { kind: 'erased'; ids: string[] } | { kind: 'spared'; reason: string };
+/** The verdict on one run. `erased` has the ids of the run, of its copies and of all below them; a dry run only lists them. */
+export type Erasure = { kind: 'erased'; ids: string[]; copies: InstanceRow[] } | { kind: 'spared'; reason: string };
 
 const spared = (reason: string): Erasure => ({ kind: 'spared', reason });
 
@@ -50,23 +51,35 @@ export async function eraseRuns(
   const { nodeGroup } = options;
   const hasFailed = ({ state }: InstanceRow): boolean => state === 'FAILED' || state === 'LOST';
   // A handler gets the payload and the error of its run.
-  if (runs.some(hasFailed)) await failureHandlers.pass();
+  if (options.withCopies || runs.some(hasFailed)) await failureHandlers.pass();
   const handledUntil = failureHandlers.handledUntil(nodeGroup);
   return deps.repairLocks.runForFilter({ nodeGroup, taskId: '' }, async (lock) => {
     const review = async (run: InstanceRow): Promise<Erasure> => {
-      if (hasFailed(run) && run.endedAt > handledUntil) return spared('its failure handler may not have started');
       const outermost = await outermostRunOf(store, run);
       if (outermost !== run && (await isAnyLive(deps, [outermost])))
         return spared('it belongs to a run that has not ended');
       await lock(outermost.taskId);
-      const all = [...(await runsBelow(deps, run, options)), run];
-      if (await isAnyLive(deps, all)) return spared('it has a retry, a part or a step that has not ended');
-      return { kind: 'erased', ids: all.map(({ id }) => id) };
+      const family = new Map<string, InstanceRow>();
+      const first = options.withCopies ? await firstOfChain(store, run) : run;
+      family.set(first.id, first);
+      const below: End[][] = [];
+      for (const each of family.values()) {
+        if (hasFailed(each) && each.endedAt > handledUntil) return spared('its failure handler may not have started');
+        if (each.endedAt === 0) return spared('it has a retry or a failure handler that has not ended');
+        const parts = await runsBelow(deps, each, options);
+        if (await isAnyLive(deps, [...parts, each]))
+          return spared('it has a retry, a part or a step that has not ended');
+        below.push(parts);
+        for (const copy of options.withCopies ? await copiesOf(store, each, parts) : [])
+          if (options.reaches(copy.nodeGroup)) family.set(copy.id, copy);
+      }
+      const copies = [...family.values()].filter(({ id }) => id !== run.id);
+      return { kind: 'erased', ids: [...below.flat(), ...copies, run].map(({ id }) => id), copies };
     };
     const verdicts = await Promise.all(runs.map(review));
     deps.ownership.require(nodeGroup);
     if (!options.isDryRun)
-      await store.erase(verdicts.flatMap((verdict) => (verdict.kind === 'erased' ? verdict.ids : [])));
+      await store.erase([...new Set(verdicts.flatMap((verdict) => (verdict.kind === 'erased' ? verdict.ids : [])))]);
     return verdicts;
   });
 }

@@ -9,6 +9,7 @@ import type { NewJob } from '../../../shared/job/new-job.js';
 import { SharedPostgres } from '../../conformance/store/postgres/fixture.js';
 import { dayMs, Office } from '../../harness/played/office.js';
 import { minuteMs } from '../../harness/played/stage.js';
+import { sized } from '../../kit/sized.js';
 
 const server = new SharedPostgres();
 afterAll(() => server.stop());
@@ -122,6 +123,31 @@ describe.each(['sqlite', 'postgres'])('on %s', (store) => {
     expect(entries.filter(({ method }) => method === 'EraseJobs')).toHaveLength(3);
   });
 
+  it.each(sized([1], [0, 1, 2]))(
+    'an erasure of run %i in a chain of retries includes the others, and their handlers',
+    async (at) => {
+      const { office, stage, client, submit, erase, get, retry, tablesWithSecret } = await open(store);
+      const handler = { node_group: 'a', type: 'fail', handler_type: 'echo' };
+      await office.call('CatalogService/PutCatalogEntry', { name: 'h', value: { handler } });
+      const chain = [await submit('t', { type: 'fail', delay: '1s' })];
+      for (const isKept of [true, false]) {
+        await stage.advance(minuteMs);
+        chain.push(await retry(chain.at(-1) ?? '', isKept));
+      }
+      await stage.advance(minuteMs);
+      const later = await submit('t', { payload: 'other data' });
+      const plan = await stage.during(client.erase({ instance_id: chain[at] ?? '', dry_run: true }));
+      expect(
+        plan.jobs
+          .map(({ instance }) => instance?.job?.type)
+          .toSorted()
+          .join(),
+      ).toBe('echo,echo,echo,fail,fail,fail');
+      await erase(chain[at] ?? '');
+      expect([await tablesWithSecret(), (await get(later)).message]).toEqual([[], 'other data']);
+    },
+  );
+
   it('erase_after erases old runs and duplicates of its group, and owed results after their delivery', async () => {
     const { office, stage, client, submit, get, tablesWithSecret } = await open(store);
     await stage.during(client.limits.setGroup({ node_group: 'a', erase_after: 10 * minuteMs }));
@@ -192,14 +218,12 @@ it('spares a run for its live retry, and refuses the retries that need an erased
   await stage.during(client.limits.setGroup({ node_group: 'a', paused: false }));
   await stage.settle();
   await erase(first);
-  await expect(retry(second)).rejects.toMatchObject({ reason: 'RUN_ERASED' });
-  const third = await retry(second, false);
-  await erase(third);
-  await expect(retry(third, false)).rejects.toMatchObject({ reason: 'RUN_ERASED' });
+  for (const isKept of [true, false])
+    await expect(retry(second, isKept)).rejects.toMatchObject({ reason: 'RUN_ERASED' });
   expect((await stage.during(client.retry({ node_group: 'a', task_id: 't' }))).jobs).toMatchObject([
     { reason: 'RUN_ERASED' },
   ]);
-  expect(effects).toHaveLength(3);
+  expect(effects).toHaveLength(2);
 });
 
 it('spares a failure until its handler has got the payload', async () => {
@@ -211,9 +235,9 @@ it('spares a failure until its handler has got the payload', async () => {
   await stage.advance(minuteMs);
   await expect(erase(id)).rejects.toThrow('failure handler');
   await stage.during(client.limits.setGroup({ node_group: 'a', backlog: null }));
-  await erase(id);
-  await stage.settle();
+  await stage.advance(minuteMs);
   expect((await stage.during(client.list({ type: 'echo' }))).instances).toMatchObject([{ message: secret }]);
+  await erase(id);
 });
 
 it('spares a failure while the search for its handler fails', async () => {
@@ -226,9 +250,9 @@ it('spares a failure while the search for its handler fails', async () => {
   await stage.advance(minuteMs);
   await expect(erase(id)).rejects.toThrow('failure handler');
   fault.mockRestore();
-  await erase(id);
-  await stage.settle();
+  await stage.advance(minuteMs);
   expect((await stage.during(client.list({ type: 'echo' }))).instances).toMatchObject([{ message: secret }]);
+  await erase(id);
 });
 
 it('erased runs count for their periods: a backfill runs only the one without saved work', async () => {

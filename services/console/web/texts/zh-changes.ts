@@ -7,7 +7,7 @@ export const zhChanges: typeof enChanges = {
   repeatsAll: '将从头开始，已成功的工作也会再执行一遍。',
   erase: '擦除',
   eraseTitle: (task) => `擦除 ${task} 的内容？`,
-  eraseHelp: '将永久擦除其数据、结果和日志，包括各步骤和子任务的内容。之后无法重试。',
+  eraseHelp: '将永久擦除其数据、结果和日志，包括各步骤、子任务、重试和失败处理任务的内容。之后无法重试。',
   erased: '这次运行的内容已被擦除。',
   runNowTitle: (task) => `立即运行 ${task}？`,
   hurryHelp: '它不再等待预定时间，并排到其他任务之前。',
