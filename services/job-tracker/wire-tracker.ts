@@ -352,6 +352,7 @@ function wireRunPath(deps: Foundation & Peers, { config, incarnation }: TrackerP
     follow,
     runParts,
     onSlotsLeft: (group) => wired().admission.held.slotsFreed(group),
+    succeed: (execution, result) => wired().lost.repeated(execution, result),
     stateForTask: (execution, job, own) => stateForTask(signals, execution, job, own),
   });
   const dueTimer = new DueTimer(groups, pipeline, follow, clock, (group) =>

@@ -140,6 +140,7 @@ const oneResult: Check = ({ stored, results, runs }) => {
 /** 7: a stored success was returned by that very attempt, and no attempt that succeeded is stored as a failure. */
 const ownResults: Check = ({ stored, runs }) => {
   const witnessed = new Set(runs.map(({ id }) => id));
+  const lastBegun = new Map(runs.toSorted((a, b) => a.attempt - b.attempt).map(({ id, attempt }) => [id, attempt]));
   const ends = new Map(runs.flatMap((run) => (run.kind === 'end' ? [[attemptOf(run), run] as const] : [])));
   const broken: string[] = [];
   for (const { id, success, attempts } of stored.values()) {
@@ -149,6 +150,8 @@ const ownResults: Check = ({ stored, runs }) => {
       broken.push(
         `${id} has the result "${success.result}", its attempt ${success.attempt} returned ${returned ?? 'none'}`,
       );
+    if (success !== undefined && success.attempt < (lastBegun.get(id) ?? 0))
+      broken.push(`${id} has the result of attempt ${success.attempt}, although a later one began`);
     for (const { attempt, outcome } of attempts)
       if ((outcome === 'FAILED' || outcome === 'LATER') && ends.get(attemptOf({ id, attempt }))?.result !== undefined)
         broken.push(`${id} attempt ${attempt} is stored as ${outcome}, and its run succeeded`);

@@ -195,13 +195,17 @@ export class History {
         row.state === 'EXECUTING' || row.state === 'CANCELLING'
           ? [{ attempt: row.attempts, fence: row.fence, outcome: '' }]
           : [];
-      for (const { attempt, outcome } of row.records) this.#checkOutcome(row.id, attempt, outcome);
+      // An attempt that never began has the success that an earlier one reported late.
+      const late = row.records.findLast(({ lateOutcome }) => lateOutcome === 'SUCCESS');
+      const author = (row.records.at(-1)?.startedAt === 0 && late?.attempt) || row.attempts;
+      for (const { attempt, outcome } of row.records)
+        this.#checkOutcome(row.id, outcome === 'SUCCESS' ? author : attempt, outcome);
       const attempts = row.records.map(({ attempt, fence, outcome = '' }) => ({ attempt, fence, outcome }));
       this.record({
         kind: 'stored',
         id: row.id,
         state: row.state === 'BLOCKED' ? 'WAITING' : row.state,
-        ...(row.state === 'SUCCEEDED' && { success: { attempt: row.attempts, result: row.message } }),
+        ...(row.state === 'SUCCEEDED' && { success: { attempt: author, result: row.message } }),
         attempts: [...attempts, ...running],
       });
     }

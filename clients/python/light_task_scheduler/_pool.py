@@ -46,10 +46,14 @@ class Pool:
         return 0 if self.is_closing else unused - len(self._queued)
 
     def unwanted_types(self) -> set[str]:
-        """Returns the types of which enough runs wait. A type that one of them waits for is always wanted."""
+        """Returns the types of which enough runs wait, unless one of them waits for that type, and those of attempts
+        that have outlasted their lease: their late success counts only until the next attempt is taken.
+        """
+        now = time.monotonic()
+        late = {each.type for each in (*self.running.values(), *self.ended) if now > each.renewed_at + each.lease}
         if len(self._waiting) < max(self._size, _MAX_WAITING_RUNS):
-            return set()
-        return {each.type for each in self._waiting} - {each.awaited_type for each in self._waiting}
+            return late
+        return late | {each.type for each in self._waiting} - {each.awaited_type for each in self._waiting}
 
     def take(self, attempt: Attempt) -> None:
         self._queued.append(attempt)

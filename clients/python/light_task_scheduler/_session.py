@@ -234,7 +234,7 @@ class Session:
             del self._pool.ended[attempt]
             if "error" in answer or answer.get("was_over") and not (attempt.failures or call.has_spares):
                 cause = answer.get("error", "its attempt was over")
-                logger.error("the result of run %s does not count: %s", attempt.instance_id, cause)
+                logger.error("the result of run %s may not count: %s", attempt.instance_id, cause)
             if attempt.lines:
                 self._trailing.add(attempt)
         else:

@@ -75,7 +75,7 @@ export class LostAttempts {
     this.#end(execution, 'INTERRUPTED', `worker ${execution.worker.nodeId} left before it began`, { neverBegan: true });
   }
 
-  /** Ends an attempt with the result that its part had in an earlier run, in place of a worker that polls. */
+  /** Ends an attempt, in place of its worker, with a result that is known from an earlier attempt or run. */
   repeated(execution: Execution, result: string): void {
     this.#end(execution, 'SUCCESS', result);
   }

@@ -144,7 +144,7 @@ export class ResultIntake {
     );
   }
 
-  /** Records a result whose attempt is over or unknown. It changes nothing else. */
+  /** Records a result whose attempt is over or unknown. A success spares the next attempt: `dispatch/late-result.ts`. */
   takeLate(
     nodeGroup: string,
     partition: number,

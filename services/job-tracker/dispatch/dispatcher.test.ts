@@ -36,6 +36,7 @@ const noParts = { check: () => undefined, hasParts: () => false, findParts: () =
 const plainJobs = {
   runParts: noParts,
   stateForTask: () => undefined,
+  succeed: () => undefined,
   onSlotsLeft: () => undefined,
 };
 const job = { type: 'default', policy };

@@ -12,6 +12,7 @@ import type { Reservation } from './reservation.js';
 import type { Worker } from './worker.js';
 import type { WorkerDirectory } from './worker-directory.js';
 import type { WorkerSession } from './worker-session.js';
+import { lateResultFor } from './late-result.js';
 
 export interface TaskSenderDeps {
   groups: OwnedGroups;
@@ -24,6 +25,8 @@ export interface TaskSenderDeps {
     /** Returns a promise if `hasParts` needs a read first. It resolves with false if that read has failed. */
     findParts(execution: Execution): Promise<boolean> | undefined;
   };
+  /** Ends an attempt as a success, without its worker. */
+  succeed: (execution: Execution, result: string) => void;
   /** Returns a promise if the task needs signals from other runs. See `task-signals.ts`. */
   stateForTask: (execution: Execution, job: Buffer, own?: RunState) => Promise<RunState | undefined> | undefined;
 }
@@ -34,6 +37,8 @@ interface TaskContent {
   state: RunState | undefined;
   /** The result of an earlier attempt, if this one only waits for the parts. */
   keptEnding?: string | undefined;
+  /** The result that the attempt before has reported late, which makes this one needless. */
+  lateResult?: string | undefined;
 }
 
 /** Pause before a task is tried again whose content could not be read. */
@@ -106,7 +111,8 @@ export class TaskSender {
       session.unreserve(job.length);
       execution.resending = false;
       if (groups.executions.get(execution.id) !== execution || execution.finishing) return;
-      if (content !== undefined && !session.closed && worker.session === session && !execution.cancelling)
+      if (content?.lateResult !== undefined) this.#deps.succeed(execution, content.lateResult);
+      else if (content !== undefined && !session.closed && worker.session === session && !execution.cancelling)
         this.#write(session, execution, content);
       else directory.notSent(worker, execution);
       directory.flush();
@@ -120,9 +126,11 @@ export class TaskSender {
     const partsRead = execution.attempt > 1 ? runParts.findParts(execution) : undefined;
     const stateRead = stateForTask(execution, job, state);
     const endingRead = execution.policy.placement?.onlyWaits ? keptEndingFor(store, execution) : undefined;
-    if (partsRead === undefined && stateRead === undefined && endingRead === undefined) return undefined;
-    return Promise.all([partsRead ?? true, stateRead ?? state, endingRead]).then(
-      ([knowsParts, fullState, keptEnding]) => (knowsParts ? { job, state: fullState, keptEnding } : undefined),
+    const lateRead = lateResultFor(store, execution);
+    if (!(partsRead ?? stateRead ?? endingRead ?? lateRead)) return undefined;
+    return Promise.all([partsRead ?? true, stateRead ?? state, endingRead, lateRead]).then(
+      ([knowsParts, fullState, keptEnding, lateResult]) =>
+        knowsParts ? { job, state: fullState, keptEnding, lateResult } : undefined,
       () => clock.sleep(pauseAfterFailedReadMs).then(() => undefined),
     );
   }

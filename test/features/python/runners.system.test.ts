@@ -152,6 +152,19 @@ it('a process that holds the GIL delays no other job, and is killed at a cancel'
   expect(await suite.ended(id)).toMatchObject({ state: 'INSTANCE_STATE_CANCELLED', lost_times: 0 });
 });
 
+it('a thread that holds the GIL beyond its lease does its work once', async () => {
+  const code = `
+done = []
+def work():
+    ctypes.PyDLL(None).sleep(8)
+    time.sleep(0.3)
+    done.append(1)
+    return len(done)`;
+  start('frozen', 'threads=3, lease=5', code);
+  expect(await run('frozen', 'work()')).toBe('SUCCEEDED: 1');
+  expect(await run('frozen', 'len(done)')).toBe('SUCCEEDED: 1');
+});
+
 it('a result that a proxy will never pass fails the run, instead of repeating it', async () => {
   const proxy = new FaultyProxy();
   proxy.maxBodyBytes = 16_384;

@@ -83,6 +83,12 @@ export async function readStore(
   return all;
 }
 
+/** Returns the attempt whose late success has ended the last one, if any. */
+function authorOfSuccess(attempts: readonly Attempt__Output[]): number | undefined {
+  if (attempts.at(-1)?.started_at !== 0) return undefined;
+  return attempts.findLast(({ late_outcome: late }) => late === 'ATTEMPT_OUTCOME_SUCCESS')?.attempt;
+}
+
 /** Records every instance as the store has it. */
 export async function recordStored(
   history: string,
@@ -98,7 +104,10 @@ export async function recordStored(
         ? { missing: instance.message }
         : {}),
       ...(instance.state === 'INSTANCE_STATE_SUCCEEDED' && {
-        success: { attempt: instance.attempt, result: instance.message.slice(0, resultLength) },
+        success: {
+          attempt: authorOfSuccess(attempts) ?? instance.attempt,
+          result: instance.message.slice(0, resultLength),
+        },
       }),
       attempts: attempts.map(({ attempt, fencing_token: fence, outcome }) => ({
         attempt,

@@ -5,7 +5,8 @@ export const enChanges = {
   repeatsAll: 'It starts from the beginning. Work that has succeeded is done a second time.',
   erase: 'Erase',
   eraseTitle: (task: string): string => `Erase the content of ${task}?`,
-  eraseHelp: 'Payload, results and logs are erased for good, also in its steps, parts, retries and failure handlers. It cannot be retried.',
+  eraseHelp:
+    'Payload, results and logs are erased for good, also in its steps, parts, retries and failure handlers. It cannot be retried.',
   erased: 'The content of this run was erased.',
   runNowTitle: (task: string): string => `Run ${task} now?`,
   hurryHelp: 'It no longer waits for its time, and goes ahead of the other jobs.',
