@@ -38,6 +38,7 @@ class Client:
     """Calls the API through one or several gateways or consoles. Threads and forked processes may share it.
 
     `access` is a folder with `token` and `ca.crt`, as `lts token create` makes it. `token` and `ca_file` replace them.
+    `insecure` lets the token go to another host over `http://`.
     `timeout` limits each call with its repetitions. `namespace` is put before each group, also by workers.
     """
 
@@ -48,13 +49,14 @@ class Client:
         access: str | os.PathLike[str] | None = None,
         token: str | None = None,
         ca_file: str | os.PathLike[str] | None = None,
+        insecure: bool = False,
         timeout: Duration = CALL_TIMEOUT,
         namespace: str = "",
     ) -> None:
         timeout = seconds_of(timeout)
         if not timeout > 0:
             raise ValueError("timeout must be above 0 seconds")
-        self._consoles = Consoles(url, access, token, ca_file)
+        self._consoles = Consoles(url, access, token, ca_file, insecure)
         self._timeout, self._namespace = timeout, check_namespace(namespace)
         # Groups and request ids of the latest jobs that went to a FailStore or to lts_submit, by their provisional ids.
         self._stored: OrderedDict[str, Json] = OrderedDict()

@@ -10,7 +10,6 @@ import socket
 import ssl
 import threading
 import time
-import warnings
 import weakref
 from collections.abc import Iterator, Sequence
 from contextvars import ContextVar
@@ -113,6 +112,7 @@ class Consoles:
         access: str | os.PathLike[str] | None,
         token: str | None,
         ca_file: str | os.PathLike[str] | None,
+        insecure: bool,
     ) -> None:
         self._urls = [urlsplit(each) for each in ([url] if isinstance(url, str) else url)]
         if not self._urls or any(each.scheme not in ("http", "https") or not each.hostname for each in self._urls):
@@ -121,8 +121,11 @@ class Consoles:
         self._token_file = None if access is None or token is not None else Path(access, "token")
         self._token = self._token_file.read_text().strip() if self._token_file else token
         for each in self._urls:
-            if self._token and each.scheme == "http" and not _is_loopback(each.hostname or ""):
-                warnings.warn(f"the token goes to {each.hostname} without TLS; use https://", stacklevel=3)
+            if self._token and each.scheme == "http" and not (insecure or _is_loopback(each.hostname or "")):
+                raise ValueError(
+                    f"the token would go to {each.hostname} without TLS; "
+                    "use https://, or give insecure=True in a network that you trust"
+                )
         self._tls = None
         if any(each.scheme == "https" for each in self._urls):
             self._tls = ssl.create_default_context(cafile=ca_file)

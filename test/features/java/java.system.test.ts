@@ -265,10 +265,6 @@ it('the client fails over, resends safely, declares schedules and names its erro
   ]);
 });
 
-it('warns of a token that would leave the host without TLS', async () => {
-  expect((await java('PlainToken').result()).match(/(?<=token goes to )\S+/g)).toEqual(['plain.invalid:7400']);
-});
-
 it.runIf(sized(false, true))('the client awaits a job that is still in a FailStore', async () => {
   const lonely = await lonelyGateway(join(server.folder, 'lonely'));
   const program = java('StoredJob', `${lonely.grpc},${server.addresses.grpc}`);

@@ -206,12 +206,14 @@ async def run(task): ${body}`;
   expect(stateOf(await suite.client.get({ node_group: group, task_id: 't' }))).toBe(state);
 });
 
-it('warns of a token that would leave the host without TLS', async () => {
+it('refuses to send a token to another host without TLS, unless it is told to', async () => {
   const code = `
 for host in ('http://localhost', 'http://127.0.0.2', 'http://[::1]', 'https://tls.invalid', 'http://plain.invalid'):
-    Client(host, token='secret')
-Client('http://open.invalid')`;
-  expect((await program(code).result()).match(/(?<=token goes to )\S+/g)).toEqual(['plain.invalid']);
+    try: Client(host, token='secret')
+    except ValueError as error: print(error)
+Client('http://open.invalid')
+Client('http://trusted.invalid', token='secret', insecure=True)`;
+  expect((await program(code).result()).trim()).toMatch(/^the token would go to plain\.invalid .*insecure=True[^\n]*$/);
 });
 
 it('DoNotRetry holds within a TaskGroup', async () => {

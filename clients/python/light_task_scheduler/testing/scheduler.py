@@ -73,7 +73,7 @@ class Scheduler:
             request["outbox"] = _relay_url(outbox)
         self._server.call(request)
         Played.has_outbox = outbox is not None
-        Played.consoles = Consoles(self.url, None, None, None)
+        Played.consoles = Consoles(self.url, None, None, None, insecure=False)
         Played.clock_file = Path(self._server.greeting["clock_file"])
 
     @property

@@ -7,7 +7,6 @@ import io.grpc.ManagedChannel;
 import io.grpc.TlsChannelCredentials;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicReference;
@@ -41,18 +40,18 @@ public final class Access {
     }
   }
 
-  /** Uses your own TLS settings, and asks for the token at each call. The certificate must name the gateway's host. */
+  /**
+   * Uses your own TLS settings, and asks for the token at each call. The certificate must name the gateway's host. With
+   * {@code InsecureChannelCredentials}, the token is sent in plain text.
+   */
   public static Access of(ChannelCredentials tls, Supplier<String> token) {
     return new Access(tls, null, token);
   }
 
-  /** Returns the address. Refuses a malformed one, and warns if the token would go there in plain text. */
-  String checked(String address) {
+  /** Returns the address. Refuses a malformed one. */
+  static String checked(String address) {
     if (!address.matches("[^/\\s]+:\\d+"))
       throw new IllegalArgumentException("\"" + address + "\" is not the host:port of a gateway, such as 127.0.0.1:7400");
-    var isLoopback = address.matches("(?i)(localhost|127(\\.\\d+){3}|\\[::1]):\\d+");
-    if (this != NONE && credentials instanceof InsecureChannelCredentials && !isLoopback)
-      Log.write(Level.WARNING, "the token goes to " + address + " without TLS, so others can read it");
     return address;
   }
 

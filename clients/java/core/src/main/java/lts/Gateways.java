@@ -54,7 +54,7 @@ final class Gateways {
   volatile String closedReason = "the client is closed";
 
   Gateways(String addresses, Access access) {
-    this(Stream.of(addresses.strip().split("\\s*,\\s*", -1)).map(access::checked).toList(), access, 0, ConcurrentHashMap.newKeySet());
+    this(Stream.of(addresses.strip().split("\\s*,\\s*", -1)).map(Access::checked).toList(), access, 0, ConcurrentHashMap.newKeySet());
   }
 
   private Gateways(List<String> addresses, Access access, int first, Set<Integer> checked) {
