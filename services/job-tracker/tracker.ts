@@ -133,6 +133,7 @@ export class Tracker {
     Promise.all([agreed, this.#timelines?.follow()])
       .then(async ([name]) => {
         await clock.known(this.#ports.store, () => this.#stopped);
+        await drained.restore(() => this.#stopped);
         if (!this.#stopped) await membership.join(member.address, name);
       })
       .then(

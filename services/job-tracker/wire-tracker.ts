@@ -433,7 +433,7 @@ function wireRequests(deps: UpToIntake, { config, newId }: TrackerPorts): Reques
   const cancel = ({ id, nodeGroup }: RunName): Promise<void> => signalRelay.send({ id, nodeGroup, cancel: true });
   const catalogRequests = new CatalogRequests(deps);
   const revoked = new RevokedTokens(deps);
-  const drained = new DrainedNodes(registry, clock, log);
+  const drained = new DrainedNodes(registry, clock, log, store.catalog);
   return {
     coordinators: new SharedCoordinators(deps),
     pastReruns: new PastReruns(store),

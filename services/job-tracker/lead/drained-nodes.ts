@@ -4,6 +4,7 @@ import type { Logger } from '../../../shared/log/logger.js';
 import { parseDocument } from '../../../shared/registry/document-json.js';
 import type { DocumentValue, Registry, RegistryDocument } from '../../../shared/registry/registry.js';
 import type { Clock } from '../../../shared/time/clock.js';
+import type { CatalogStore } from '../store/catalog-store.js';
 
 /** A node that is to get no more work. */
 export interface DrainedNode {
@@ -20,21 +21,26 @@ const schema = z
   .max(1_000);
 const maxEntries = 1_000;
 const maxTries = 10;
+/** The kind of the catalog that has an entry for each drained node, by its id. */
+const storedKind = 'drained';
 
 /**
  * The nodes that get no more work, because a user has drained them or they are shutting down. They are one document of
  * the registry, so that it survives restarts and every tracker follows it. A drained tracker is assigned nothing and a
  * drained worker is sent nothing; their current work ends normally. Any tracker writes the document by compare-and-set.
+ * A registry in memory ends with the process, so the store has a copy of the users' drains then.
  */
 export class DrainedNodes {
   readonly #document: RegistryDocument;
+  readonly #copy: CatalogStore | undefined;
   readonly #clock: Clock;
   readonly #log: Logger;
   #nodes: readonly DrainedNode[] = [];
   #known = false;
 
-  constructor(registry: Registry, clock: Clock, log: Logger) {
+  constructor(registry: Registry, clock: Clock, log: Logger, catalog?: CatalogStore) {
     this.#document = registry.document('drained');
+    this.#copy = registry.kind === 'none' ? catalog : undefined;
     this.#clock = clock;
     this.#log = log;
   }
@@ -46,6 +52,19 @@ export class DrainedNodes {
       this.#known = true;
       onChange();
     });
+  }
+
+  /** Takes the drains from the store's copy, if there is one. Waits for a store that is away. */
+  async restore(isStopped: () => boolean): Promise<void> {
+    while (this.#copy !== undefined && !isStopped()) {
+      const rows = await this.#copy.listEntries(storedKind).catch(() => this.#clock.sleep(1_000));
+      if (!rows) continue;
+      for (const { name: nodeId, changedAt: since } of rows)
+        await this.#change((nodes) =>
+          isDrained(nodes, nodeId) ? undefined : [...nodes, { nodeId, incarnation: '', since }],
+        );
+      return;
+    }
   }
 
   /** Whether the document was seen. */
@@ -72,16 +91,22 @@ export class DrainedNodes {
    * Returns whether the node was not drained before. `check` throws if it must not be drained in addition to the
    * others. It sees the list that the write replaces, so of two simultaneous drains one sees the other.
    */
-  drain(nodeId: string, check: (already: readonly DrainedNode[]) => void): Promise<boolean> {
-    return this.#change((nodes) => {
+  async drain(nodeId: string, check: (already: readonly DrainedNode[]) => void): Promise<boolean> {
+    const isNew = await this.#change((nodes) => {
       if (isDrained(nodes, nodeId)) return undefined;
       check(nodes);
       return [...nodes, this.#entry(nodeId, '')];
     });
+    await this.#copy?.putEntry(
+      { kind: storedKind, name: nodeId, revision: 1, changedAt: this.#clock.now(), body: '{}' },
+      null,
+    );
+    return isNew;
   }
 
   /** Returns whether the node was drained before. */
-  undrain(nodeId: string): Promise<boolean> {
+  async undrain(nodeId: string): Promise<boolean> {
+    await this.#copy?.deleteEntry(storedKind, nodeId, 1);
     return this.#change((nodes) =>
       isDrained(nodes, nodeId) ? nodes.filter((node) => !isByUser(node, nodeId)) : undefined,
     );
