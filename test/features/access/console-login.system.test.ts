@@ -93,6 +93,9 @@ it('people log in with a password, make others, and end their sessions', async (
   await ben.page.getByRole('cell', { name: 'this one' }).waitFor();
   expect(await ben.page.getByRole('table', { name: 'Sessions' }).getByText('anna').count()).toBe(0);
 
+  await ben.page.getByRole('button', { name: 'Change password' }).click();
+  await ben.page.getByRole('dialog').locator('input[type=password]').first().fill(password);
+
   await anna.page.getByRole('button', { name: 'Everybody' }).click();
   const session = anna.page.getByRole('table', { name: 'Sessions' }).getByRole('row').filter({ hasText: 'ben' });
   await session.getByRole('button', { name: 'End' }).click();
@@ -100,6 +103,22 @@ it('people log in with a password, make others, and end their sessions', async (
   await anna.page.getByText('The session has ended.').waitFor();
   await session.waitFor({ state: 'detached' });
   await ben.page.getByRole('button', { name: 'Log in', exact: true }).waitFor();
+
+  // The next user of that tab gets no dialog of the one before.
+  await logIn(ben, 'anna');
+  await ben.page.getByRole('button', { name: 'New person' }).waitFor({ state: 'attached' });
+  expect(await ben.page.locator('dialog[open]').count()).toBe(0);
+  await ben.page.goto(`${suite.consoleUrl}alerts`);
+  await ben.page.getByRole('region', { name: 'Channels' }).getByRole('button', { name: 'Add…' }).click();
+  await ben.page.getByLabel('Name').fill('private');
+  await ben.page.getByLabel('Format').selectOption('slack');
+  await ben.page.getByLabel('Address').fill('https://chat.example/hooks/secret');
+  await ben.page.context().clearCookies();
+  await ben.page.getByRole('button', { name: 'Save' }).click();
+  await ben.page.getByRole('button', { name: 'Log in', exact: true }).waitFor();
+  await logIn(ben, 'ben');
+  await ben.page.getByRole('region', { name: 'Channels' }).waitFor({ state: 'attached' });
+  expect(await ben.page.locator('dialog[open]').count()).toBe(0);
   const complaints = [...anna.complaints, ...ben.complaints];
   expect(complaints.filter((text) => !/401|403/.test(text))).toEqual([]);
 });

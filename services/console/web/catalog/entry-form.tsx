@@ -33,9 +33,12 @@ const rulesField: FieldView = { name: 'first-rules', form: 'flag' };
 /** Opens the dialog that changes an entry, or adds one. It has a root of its own, so that questions open above it. */
 export function openEntryForm(props: FormProps): void {
   // A double click asks twice while this module loads.
-  if (document.querySelector('dialog[open]') !== null) return;
+  if (document.querySelector('dialog[open]') !== null || session.value === undefined) return;
   const host = document.body.appendChild(document.createElement('div'));
+  // The draft may hold secrets, and another user may log in next.
+  const unsubscribe = session.subscribe((current) => current ?? remove());
   const remove = (): void => {
+    unsubscribe();
     render(null, host);
     host.remove();
   };
@@ -96,7 +99,7 @@ function useSave(props: FormProps, draft: Values, show: (problems: Problem[]) =>
   return () => void attempt(review);
 }
 
-function EntryForm(props: FormProps & { onClose: () => void }): JSX.Element | null {
+function EntryForm(props: FormProps & { onClose: () => void }): JSX.Element {
   const { kind, entry } = props;
   const start = entry ? { ...entry.values, [nameKey]: entry.name } : { [rulesField.name]: true };
   const [draft, setDraft] = useState<Values>({ ...start, ...props.changes });
@@ -114,8 +117,6 @@ function EntryForm(props: FormProps & { onClose: () => void }): JSX.Element | nu
     setDraft((known) => withValue(known, name, value));
     setProblems(problems.filter(({ path }) => path.split('.')[0] !== name));
   };
-  // The draft waits behind the login page.
-  if (session.value === undefined) return null;
   const title = entry ? t.catalog.editTitle(entry.name) : t.catalog.addTitle(titleOfKind(kind));
   const labels: Record<string, string> = { [nameKey]: t.catalog.name, [rulesField.name]: changeTexts.firstRules };
   return (

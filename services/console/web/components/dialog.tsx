@@ -1,11 +1,11 @@
-import { type ReadonlySignal, signal } from '@preact/signals';
+import { effect, type ReadonlySignal, signal } from '@preact/signals';
 import { withoutCommands } from '../plain-text.js';
 import { type ComponentChildren, createContext, type JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { type Consent, forceAdvice, undoneAdvice } from '../../../../shared/errors/force-advice.js';
 import { route } from '../state/address.js';
 import type { Method } from '../state/calls.js';
-import { denialReason } from '../state/session.js';
+import { denialReason, session } from '../state/session.js';
 import { t } from '../texts/texts.js';
 import { type Notice, notify } from './notice.js';
 
@@ -33,6 +33,11 @@ export interface Confirmation {
 export const DialogFailure = createContext('');
 
 const currentConfirmation = signal<Confirmation | undefined>(undefined);
+
+// A dialog may hold secrets, and another user may log in next.
+effect(() => {
+  if (session.value === undefined) currentConfirmation.value = undefined;
+});
 
 /** Number of confirmed actions. When it grows, data that a page has read only once is stale. */
 export const confirmedActionCount = signal(0);
