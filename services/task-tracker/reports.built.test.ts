@@ -152,17 +152,17 @@ describe('log lines', () => {
     const tracker = await fakeTracker();
     await startWorker(tracker, ({ log }) => {
       log.info('é'.repeat(100_000));
-      for (let i = 0; i < 3_000; i++) log.info(`line ${i}`);
+      for (let i = 0; i < 30_000; i++) log.info(`line ${i}`);
     });
     tracker.session.tasks([taskOf({})]);
-    await eventually(() => tracker.session.lines.at(-1)?.text === 'line 2999');
+    await eventually(() => tracker.session.lines.at(-1)?.text === 'line 29999');
     const { lines } = tracker.session;
     expect(Buffer.byteLength(lines[0]?.text ?? '')).toBeLessThanOrEqual(65_536);
     expect(lines[0]).toMatchObject({ truncated: true, text: expect.stringMatching(/é… \[truncated\]$/) });
-    expect(lines[999]).toMatchObject({ text: 'line 998', tail_number: 0 });
-    expect(lines.slice(1_000).filter((line) => line.tail_number === 0)).toEqual([]);
-    expect(lines.at(-1)).toMatchObject({ tail_number: 2_001 });
-    expect(Math.max(...lines.map((line) => line.drop_through))).toBe(909);
+    expect(lines[9_999]).toMatchObject({ text: 'line 9998', tail_number: 0 });
+    expect(lines.slice(10_000).filter((line) => line.tail_number === 0)).toEqual([]);
+    expect(lines.at(-1)).toMatchObject({ tail_number: 20_001 });
+    expect(Math.max(...lines.map((line) => line.drop_through))).toBe(9_009);
   });
 
   it('have objects as JSON, before or after their text', async () => {

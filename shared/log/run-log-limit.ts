@@ -1,5 +1,5 @@
 /** Number of the first lines, and of the newest lines, that the log of an attempt keeps. */
-export const logLinesLimits = { default: 1_000, min: 100, max: 100_000 } as const;
+export const logLinesLimits = { default: 10_000, min: 100, max: 100_000 } as const;
 
 const keptLines = 'the log keeps its first and its newest lines, as many as --log-lines of the worker allows';
 

@@ -125,7 +125,7 @@ describe('BizLogs', () => {
 
   it('drops the oldest lines when memory and disk are full, and marks the loss in each run', () => {
     const logs = new BizLogs({ store: memory(0), clock: new VirtualClock(), onWaiting: () => undefined });
-    for (let i = 0; i < 25_000; i++) logs.add(line(`${i}`, i % 2 === 0 ? 'even' : 'odd'));
+    for (let i = 0; i < 60_000; i++) logs.add(line(`${i}`, i % 2 === 0 ? 'even' : 'odd'));
     logs.setHome(stream);
     const frames: LogLine[] = [];
     for (let frame = logs.nextFrame(stream); frame !== undefined; frame = logs.nextFrame(stream)) {
@@ -136,11 +136,11 @@ describe('BizLogs', () => {
     expect(new Set(marks.map(({ instance_id }) => instance_id))).toEqual(new Set(['even', 'odd']));
     expect(marks.length).toBe(2);
     const kept = frames.filter(({ truncated }) => truncated !== true).map(({ text }) => Number(text));
-    expect(kept.length).toBeLessThanOrEqual(10_000);
-    expect(kept.length).toBeGreaterThan(7_000);
-    expect(kept.at(-1)).toBe(24_999);
-    expect(kept[0]).toBe(25_000 - kept.length);
+    expect(kept.length).toBeLessThanOrEqual(25_000);
+    expect(kept.length).toBeGreaterThan(18_000);
+    expect(kept.at(-1)).toBe(59_999);
+    expect(kept[0]).toBe(60_000 - kept.length);
     const lost = marks.reduce((sum, { text }) => sum + Number.parseInt(text ?? '', 10), 0);
-    expect(lost + kept.length).toBe(25_000);
+    expect(lost + kept.length).toBe(60_000);
   });
 });

@@ -8,7 +8,7 @@ import type { LineStore } from './line-store.js';
 import type { ResultStream } from './results.js';
 import { WaitingTails } from './waiting-tails.js';
 
-const maxWaitingLines = 10_000;
+const maxWaitingLines = 25_000;
 const maxWaitingChars = 4 * 1024 * 1024;
 const maxLinesPerFrame = 500;
 const maxCharsPerFrame = 256 * 1024;
@@ -63,7 +63,7 @@ export class BizLogs {
   }
 
   add(line: LogLine): void {
-    if (line.tail_number) this.#tails.add(line);
+    if (line.tail_number || this.#tails.hasAttemptOf(line)) this.#tails.add(line);
     else this.#queue(line);
   }
 

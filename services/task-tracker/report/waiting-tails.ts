@@ -15,6 +15,11 @@ export class WaitingTails {
     return count;
   }
 
+  /** Whether lines of the attempt of this one wait here. */
+  hasAttemptOf({ instance_id: id = '', attempt = 0 }: LogLine): boolean {
+    return this.#byAttempt.size > 0 && this.#byAttempt.has(keyOf(id, attempt));
+  }
+
   add(line: LogLine): void {
     const key = keyOf(line.instance_id ?? '', line.attempt ?? 0);
     const waiting = this.#byAttempt.get(key) ?? [];
@@ -43,11 +48,12 @@ export class WaitingTails {
   }
 }
 
-/** Replaces the waiting lines that a new line drops with a mark, unless the new line is that mark. */
+/** Replaces the waiting lines that a new line drops with a mark, unless the new line is that mark. Those without a number stay. */
 function withGap(waiting: readonly LogLine[], next: LogLine): LogLine[] {
   const through = Number(next.drop_through);
-  const kept = waiting.filter(({ tail_number: number }) => Number(number) > through);
-  if (kept.length === waiting.length || next.tail_number === through) return kept;
+  const end = waiting.findLastIndex(({ tail_number: number }) => Number(number) > 0 && Number(number) <= through) + 1;
+  const [before, after] = [waiting.slice(0, end).filter((line) => !line.tail_number), waiting.slice(end)];
+  if (end === 0 || next.tail_number === through) return [...before, ...after];
   const mark = { level: 'LOG_LEVEL_WARN', text: gapText(through), truncated: true } as const;
-  return [{ ...(kept[0] ?? next), ...mark, tail_number: through, drop_through: through }, ...kept];
+  return [...before, { ...(after[0] ?? next), ...mark, tail_number: through, drop_through: through }, ...after];
 }

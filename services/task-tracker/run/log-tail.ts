@@ -20,6 +20,8 @@ export class LogTail {
   /** The lines that the store should have, sent or not. */
   readonly #lines: RunLine[] = [];
   #characters = 0;
+  /** The unsent lines that are never dropped, each with the tail number before it. */
+  readonly #kept: { line: RunLine; after: number }[] = [];
   /** Number of the lines before `#lines`. */
   #dropped = 0;
   /** The last tail number that was sent, and the last one whose drop was ordered. */
@@ -44,6 +46,12 @@ export class LogTail {
     if (this.#clock.monotonic() - this.#window.beganAt >= windowMs) this.#beginWindow();
     else if (this.#window.lines < lines && this.#window.characters < characters) this.#sendNew();
     else this.#timer ??= this.#clock.after(windowMs, () => this.#beginWindow(), { unref: true });
+  }
+
+  /** Adds a line that is never dropped. It is sent in its order with the others. */
+  keep(line: RunLine): void {
+    this.#kept.push({ line, after: this.#dropped + this.#lines.length });
+    this.#sendKept(this.#sentThrough);
   }
 
   close(): void {
@@ -75,9 +83,19 @@ export class LogTail {
     if (first && dropped > this.#sentThrough)
       this.#sendLine({ ...first, level: 'LOG_LEVEL_WARN', text: gapText(dropped), truncated: true }, dropped);
     for (const line of unsent) this.#sendLine(line, this.#sentThrough + 1);
+    this.#sendKept(Infinity);
+  }
+
+  /** Sends the kept lines that come before the tail number after this one. */
+  #sendKept(through: number): void {
+    for (let [next] = this.#kept; next && next.after <= through; [next] = this.#kept) {
+      this.#kept.shift();
+      this.#send(next.line);
+    }
   }
 
   #sendLine(line: RunLine, tailNumber: number): void {
+    this.#sendKept(tailNumber - 1);
     const dropThrough = this.#dropped > this.#orderedThrough ? this.#dropped : 0;
     this.#send({ ...line, tail: { tail_number: tailNumber, drop_through: dropThrough } });
     this.#sentThrough = tailNumber;

@@ -12,13 +12,16 @@ import { messageOfValue } from './value-text.js';
 /** Characters for each line of the limit: 1 MiB for 1,000 lines. */
 const charactersPerLine = (1024 * 1024) / 1_000;
 
+/** The share of the limit that warnings get beyond it, and errors too. */
+const keptShare = 0.1;
+
 interface RunLogDeps {
   reportBuffer: ReportBuffer;
   clock: Clock;
   logLines?: number | undefined;
 }
 
-/** The log of one run. A long log keeps its beginning and its end. */
+/** The log of one run. A long log keeps its beginning, its end, and the first warnings and errors in between. */
 export class RunLog implements RunnerLog {
   readonly debug = this.#writer('LOG_LEVEL_DEBUG');
   readonly info = this.#writer('LOG_LEVEL_INFO');
@@ -31,6 +34,8 @@ export class RunLog implements RunnerLog {
   #characters = 0;
   /** Undefined until the first lines are used up. */
   #tail: LogTail | undefined;
+  /** What has been kept after the first lines, by level. */
+  readonly #kept: Partial<Record<LogLevel__Output, LogSize>> = {};
   #isClosed = false;
 
   constructor(handle: number, deps: RunLogDeps) {
@@ -62,7 +67,18 @@ export class RunLog implements RunnerLog {
         return reportBuffer.line(line);
       this.#tail = new LogTail(this.#limit, clock, (each) => reportBuffer.line(each));
     }
-    this.#tail.add(line);
+    if (this.#mayKeep(line)) this.#tail.keep(line);
+    else this.#tail.add(line);
+  }
+
+  #mayKeep({ level, text }: RunLine): boolean {
+    if (level !== 'LOG_LEVEL_WARN' && level !== 'LOG_LEVEL_ERROR') return false;
+    const used = (this.#kept[level] ??= { lines: 0, characters: 0 });
+    const { lines, characters } = this.#limit;
+    if (used.lines >= lines * keptShare || used.characters >= characters * keptShare) return false;
+    used.lines++;
+    used.characters += text.length;
+    return true;
   }
 }
 

@@ -50,16 +50,14 @@ it('shows the newest lines of a script while it runs, also in the console', asyn
   const text = `seq 1 100000; ${waitFor('more')}; seq 100001 100003; ${waitFor('end')}`;
   const id = await suite.submit('sync', { node_group: 'ops', script: { program: 'sh', text } });
   await reaches(id, '100000');
-  expectGap(await logOf(id), 100_000, 1_000);
-  await open(`runs/${id}?find=0`);
-  await shows('lines were dropped up to here. The log keeps');
+  expectGap(await logOf(id), 100_000, 10_000);
   await open(`runs/${id}`);
   await shows('99999');
   writeFileSync(join(folder, 'more'), '');
   await shows('100002');
   writeFileSync(join(folder, 'end'), '');
   expect((await suite.ended(id)).message).toBe('100003');
-  expectGap(await logOf(id), 100_003, 1_000);
+  expectGap(await logOf(id), 100_003, 10_000);
 });
 
 it('gives a follower each line once, also those that are dropped later, and resumes at a cursor', async () => {
@@ -108,6 +106,24 @@ it('tells a follower how many lines it has missed', async () => {
       expect(mark.dropped).toBe(Number(seen[at + 1]?.text) - Number(seen[at - 1]?.text) - 1);
   }
   expect(seen.reduce((sum, { dropped }) => sum + (dropped || 1), 0)).toBe(2_000);
+});
+
+it('keeps the warnings and errors of the gap in their order, each level within a budget of its own', async () => {
+  const noisy = ({ log }: RunnerContext): void => {
+    for (let line = 1; line <= 5_000; line++)
+      log[line === 2_500 || line === 4_950 ? 'error' : line % 50 === 1 ? 'warn' : 'info'](String(line));
+  };
+  await suite.startWorker('noisy', { nodeGroup: 'noisy', runners: { noisy }, logLines: 100 });
+  const id = await suite.submit('noisy', { node_group: 'noisy', type: 'noisy' });
+  await reaches(id, '5000');
+  const lines = await logOf(id);
+  const gap = lines.findIndex(({ dropped }) => dropped);
+  expect(textsOf(lines.slice(100, gap)).join()).toBe('101,151,201,251,301,351,401,451,501,551,2500');
+  expect(textsOf(lines.slice(gap + 1))).toEqual(numbers(Number(lines[gap + 1]?.text), 5_000));
+  expect(lines.reduce((sum, { dropped }) => sum + (dropped || 1), 0)).toBe(5_000);
+  await open(`runs/${id}?level=ERROR`);
+  await shows('2500');
+  await shows('lines were dropped up to here. The log keeps');
 });
 
 it('keeps a log of twice the limit whole, and stops a follower at its signal', async () => {

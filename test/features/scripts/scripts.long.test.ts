@@ -94,7 +94,7 @@ describe('an agent', () => {
     const text = 'for s in 1 2 3 4 5; do seq 1 10000; sleep 1; done; echo end';
     expect(await submit('fast', text)).toMatchObject({ state: 'INSTANCE_STATE_SUCCEEDED', message: 'end' });
     const { out } = await lts(['job', 'logs', '--task-id', 'fast', '--group', 'ops'], { env });
-    expect(out).toMatch(/ 1\n[\s\S]* 1000\n.* 4\d{4} lines were dropped up to here[\s\S]*end\n$/);
+    expect(out).toMatch(/ 1\n[\s\S]* 10000\n.* [23]\d{4} lines were dropped up to here[\s\S]*end\n$/);
   });
 
   it('ends a script that forks and ignores signals', async () => {

@@ -36,7 +36,8 @@ export function Log({ id, attempts, isLive }: { id: string; attempts: number; is
     // No filter hides the gap, since matches may be missing there.
     num(line.dropped) > 0 ||
     (levels.indexOf(levelOf(line)) >= level && (find === '' || (line.text ?? '').toLowerCase().includes(find)));
-  const blocks = pages.flatMap(({ token, lines }) => blocksOf(token, lines.filter(fits)));
+  const asShown = gapCounter();
+  const blocks = pages.flatMap(({ token, lines }) => blocksOf(token, lines.flatMap(asShown).filter(fits)));
   const [loaded, shown] = [countOf(pages), countOf(blocks)];
   const box = useRef<HTMLDivElement>(null);
   useEffect(() => {
@@ -79,6 +80,17 @@ export function Log({ id, attempts, isLive }: { id: string; attempts: number; is
       {loaded > 0 && <p class="hint">{t.lines(formatCount(shown), formatCount(loaded))}</p>}
     </section>
   );
+}
+
+/** A stored mark counts all dropped lines of its attempt. Returns a function that leaves out those which the page has. */
+function gapCounter(): (line: LogLine) => LogLine[] {
+  const readThrough = new Map<LogLine['attempt'], number>();
+  return (line) => {
+    const read = readThrough.get(line.attempt) ?? 0;
+    readThrough.set(line.attempt, Math.max(read, num(line.tail_number)));
+    if (num(line.dropped) === 0 || read === 0) return [line];
+    return num(line.dropped) > read ? [{ ...line, dropped: num(line.dropped) - read }] : [];
+  };
 }
 
 function countOf(parts: readonly { lines: readonly LogLine[] }[]): number {
