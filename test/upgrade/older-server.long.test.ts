@@ -34,7 +34,7 @@ it('a JobTracker of 0.25.0 carries out no call, and the kept job runs once after
   const tracker = start(old, 'job-tracker', '--listen', address);
   await tracker.address();
   const gateway = await start(current, 'job-client', '--listen', '127.0.0.1:0', '--trackers', address).address();
-  const worker = start(current, 'task-tracker', '--trackers', address, '--group', 'g', '--runner', runners);
+  const worker = start(current, 'task-tracker', '--trackers', address, '--group', 'g', '--runners', runners);
   const submit = (task: string, target: string): string[] => [
     'job',
     'submit',
