@@ -139,7 +139,7 @@ describe.each(['sqlite', 'postgres'])('on %s', (store) => {
       const plan = await stage.during(client.erase({ instance_id: chain[at] ?? '', dry_run: true }));
       expect(
         plan.jobs
-          .map(({ instance }) => instance?.job?.type)
+          .map(({ instance }) => instance?.job?.type ?? '')
           .toSorted()
           .join(),
       ).toBe('echo,echo,echo,fail,fail,fail');
