@@ -1,3 +1,4 @@
+import { hostEnvironment } from '../config/host-environment.js';
 import { LtsError } from '../errors/lts-error.js';
 import { quoted } from '../errors/quoted.js';
 
@@ -21,6 +22,10 @@ const maxLength = 16_384;
 const maxHosts = 16;
 /** The modes of TLS that the driver knows. It would replace any other word by its own default. */
 const sslModes = ['disable', 'no-verify', 'prefer', 'require', 'verify-ca', 'verify-full'];
+/** The modes that mean verify-full to the driver, unless the address has uselibpqcompat. */
+const verifyingModes = ['prefer', 'require', 'verify-ca'];
+/** The parameters that name files of TLS, each with the variable that has its default. */
+const tlsFiles = { sslrootcert: 'PGSSLROOTCERT', sslcert: 'PGSSLCERT', sslkey: 'PGSSLKEY' };
 /** The values of target_session_attrs that a primary meets. */
 const sessionKinds = ['any', 'read-write', 'primary', 'prefer-standby'];
 const form = /^postgres(?:ql)?:\/\/(?:([^:/?#]*)(?::([^/?#]*))?@)?([^@/?#]*)(?:\/([^?#]*))?(?:\?([^#]*))?(?:#.*)?$/s;
@@ -51,6 +56,7 @@ export function readAddress(url: string): PostgresAddress {
   const address = { hosts: readHosts(hostList, parameters), database: decoded(path, decodeURI), parameters };
   const texts = [address.database, ...parameters.values(), ...address.hosts.map(({ host }) => host)];
   if (texts.some((text) => text.includes('\0'))) throw new InvalidAddress(' has the character NUL (%00)');
+  if (!address.hosts.every(({ host }) => host.startsWith('/'))) addTlsDefaults(parameters);
   // Without a file, the driver trusts the authorities of Node.js.
   if (parameters.get('sslrootcert') === 'system') {
     parameters.delete('sslrootcert');
@@ -61,6 +67,31 @@ export function readAddress(url: string): PostgresAddress {
   requireOneOf(parameters, 'target_session_attrs', sessionKinds);
   return address;
 }
+
+/** Whether the driver decides on TLS by these parameters. */
+export function hasTlsMode(parameters: PostgresAddress['parameters']): boolean {
+  return (
+    ['sslmode', 'ssl', ...Object.keys(tlsFiles)].some((name) => parameters.has(name)) ||
+    parameters.get('sslnegotiation') === 'direct'
+  );
+}
+
+/** Fills in the variables of libpq. The driver reads only PGSSLMODE, and not beside a file. */
+function addTlsDefaults(parameters: Map<string, string>): void {
+  const variables = hostEnvironment(['PGSSLMODE', ...Object.values(tlsFiles)]);
+  const given = variables['PGSSLMODE'] ?? '';
+  if (!hasTlsMode(parameters) && sslModes.includes(given)) parameters.set('sslmode', fullMode(given));
+  const mode = parameters.get('sslmode') ?? parameters.get('ssl');
+  // A file would turn TLS or its check on, against the parameter ssl.
+  if (mode === 'disable' || (!parameters.has('sslmode') && /^(0|false|no-verify)$/.test(mode ?? ''))) return;
+  for (const [name, variable] of Object.entries(tlsFiles)) {
+    const file = variables[variable];
+    const isNeedless = file === 'system' && parameters.has('sslmode');
+    if (file && !isNeedless && !parameters.has(name)) parameters.set(name, file);
+  }
+}
+
+const fullMode = (mode: string): string => (verifyingModes.includes(mode) ? 'verify-full' : mode);
 
 /** Decodes a part. Beside a % that begins no escape, only escapes of two digits count, as for the driver. */
 function decoded(text: string, decode = decodeURIComponent): string {
@@ -100,7 +131,11 @@ function requireOneOf(parameters: Map<string, string>, name: string, allowed: re
 
 /** Writes the address of one host for the driver, without the parameters that a connection merges with its own. */
 export function driverAddress({ database, parameters }: PostgresAddress, host: PostgresHost): string {
-  const query = [...parameters, ...Object.entries(host)]
+  const given = new Map(parameters);
+  const mode = given.get('sslmode');
+  // The driver would warn that the meaning of the other words will change.
+  if (mode !== undefined && given.get('uselibpqcompat') !== 'true') given.set('sslmode', fullMode(mode));
+  const query = [...given, ...Object.entries(host)]
     .filter(([name, value]) => value !== '' && name !== 'options' && name !== 'application_name')
     .map((pair) => pair.map(encodeURIComponent).join('='));
   return `postgres:///${encodeURI(database)}?${query.join('&')}`;

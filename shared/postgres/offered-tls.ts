@@ -1,10 +1,7 @@
 /* TLS for an address that says nothing about it. Like psql, a connection then uses TLS if the server offers it. */
 import { hostEnvironment } from '../config/host-environment.js';
 import { messageOf } from '../errors/lts-error.js';
-import type { PostgresAddress, PostgresHost } from './address.js';
-
-/** Parameters with which the driver decides on TLS itself. */
-const tlsParameters = ['sslmode', 'ssl', 'sslrootcert', 'sslcert', 'sslkey'];
+import { hasTlsMode, type PostgresAddress, type PostgresHost } from './address.js';
 
 /**
  * Calls `connect` with the address as it is if that or PGSSLMODE has a mode. Otherwise it first asks for TLS without a
@@ -15,7 +12,7 @@ export async function withOfferedTls<T>(
   host: PostgresHost,
   connect: (address: PostgresAddress) => Promise<T>,
 ): Promise<T> {
-  if (hasMode(address) || host.host.startsWith('/')) return connect(address);
+  if (hasMode(address) || host.host.startsWith('/')) return connect(address).catch(throwWithoutNodeAdvice);
   // With uselibpqcompat, the driver would check the certificate despite no-verify.
   const parameters = new Map(address.parameters).set('sslmode', 'no-verify').set('uselibpqcompat', '');
   try {
@@ -29,11 +26,14 @@ export async function withOfferedTls<T>(
 }
 
 function hasMode({ parameters }: PostgresAddress): boolean {
-  return (
-    tlsParameters.some((name) => parameters.has(name)) ||
-    parameters.get('sslnegotiation') === 'direct' ||
-    Boolean(hostEnvironment(['PGSSLMODE'])['PGSSLMODE'])
-  );
+  return hasTlsMode(parameters) || Boolean(hostEnvironment(['PGSSLMODE'])['PGSSLMODE']);
+}
+
+/** For an unknown authority, Node.js advises an option of its own, where sslrootcert is the way. */
+function throwWithoutNodeAdvice(error: unknown): never {
+  if (error instanceof Error && error.message.includes('--use-system-ca'))
+    error.message = error.message.replace(/;[^;]*--use-system-ca.*/, '');
+  throw error;
 }
 
 /** Whether the server has no TLS, or none that Node.js accepts. The driver's own errors have no code. */

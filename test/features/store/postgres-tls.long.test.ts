@@ -11,13 +11,14 @@ import { type Postgres, serverUser, startPostgres } from '../../kit/postgres.js'
 import { ServiceProcess } from '../../kit/service-process.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'lts-tls-test-'));
+const certificate = join(folder, 'server.crt');
 let server: Postgres;
 let sql: pg.Client;
 
 beforeAll(async () => {
   chmodSync(folder, 0o755);
-  const [key, certificate, rules] = [join(folder, 'server.key'), join(folder, 'server.crt'), join(folder, 'hba')];
-  const files = ['-keyout', key, '-out', certificate];
+  const [key, rules] = [join(folder, 'server.key'), join(folder, 'hba')];
+  const files = ['-keyout', key, '-out', certificate, '-addext', 'subjectAltName=DNS:localhost'];
   execFileSync('openssl', ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', ...files, '-subj', '/CN=db'], {
     stdio: 'ignore',
   });
@@ -38,7 +39,8 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-const urlOf = (user: string, query = ''): string => server.url.replace('//postgres@', `//${user}@`) + query;
+const urlOf = (user: string, query = ''): string =>
+  server.url.replace('//postgres@127.0.0.1', `//${user}@localhost`) + query;
 
 it('the store, the registry and a relay use TLS', async () => {
   const tracker = new ServiceProcess([
@@ -68,6 +70,8 @@ it.each([
   ['sslmode=no-verify', 'plain', '?sslmode=no-verify', {}, 'SSL encryption'],
   ['sslmode=prefer', 'postgres', '?sslmode=prefer', {}, 'self-signed'],
   ['PGSSLMODE=verify-full', 'postgres', '', { PGSSLMODE: 'verify-full' }, 'self-signed'],
+  ['PGSSLROOTCERT with a mode', 'secure', '', { PGSSLMODE: 'verify-full', PGSSLROOTCERT: certificate }, undefined],
+  ['sslmode=require', 'postgres', '?sslmode=require', {}, 'sslrootcert=FILE'],
 ])('the commands follow %s', async (_name, user, query, env, refusal) => {
   const url = urlOf(user, query);
   const store = { ...env, LTS_STORE: 'postgres', LTS_POSTGRES_URL: url };
@@ -78,5 +82,6 @@ it.each([
       refusal === undefined,
       expect.stringContaining(refusal ?? ''),
     ]);
+    expect(command.output).not.toMatch(/SECURITY WARNING|use-system-ca/);
   }
 });

@@ -15,7 +15,7 @@ describe('a wrong address of a PostgreSQL', () => {
   });
 
   it.each([
-    ['DEPTH_ZERO_SELF_SIGNED_CERT', 'self-signed certificate', 'sslrootcert=file'],
+    ['DEPTH_ZERO_SELF_SIGNED_CERT', 'self-signed certificate', 'sslrootcert=FILE'],
     ['ERR_TLS_CERT_ALTNAME_INVALID', "Hostname/IP does not match certificate's altnames", 'as its certificate does'],
     ['CERT_HAS_EXPIRED', 'certificate has expired', 'renew the certificate'],
   ])('is explained when TLS fails with %s', (code, said, hint) => {

@@ -101,7 +101,7 @@ const tlsFailures: readonly { codes: RegExp; hint: string }[] = [
   { codes: /^CERT_(HAS_EXPIRED|NOT_YET_VALID)$/, hint: `renew the certificate of the server, or ${anyCertificate}` },
   {
     codes: /^(CERT_|UNABLE_TO_|DEPTH_ZERO_|SELF_SIGNED_|ERR_TLS_|ERR_SSL_|EPROTO$)/,
-    hint: `name the authority of the server by sslrootcert=file in postgresUrl, or ${anyCertificate}`,
+    hint: `name the authority of the server by sslrootcert=FILE in postgresUrl, or ${anyCertificate}`,
   },
 ];
 

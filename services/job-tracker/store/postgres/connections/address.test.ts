@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import pg from 'pg';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { driverAddress, readAddress } from '../../../../../shared/postgres/address.js';
 import { serverName } from './connection.js';
 import { connectionInfo } from '../dump.js';
@@ -54,6 +54,24 @@ it.each([
   expect(connectionInfo(readAddress(`postgres://h/d?${query}`), target, (name) => name)).toBe(
     `host='h' port='1' user='u' dbname='d'${more}`,
   );
+});
+
+const root = { PGSSLROOTCERT: 'ca' };
+it.each([
+  ['h/d', root, 'sslrootcert=ca'],
+  ['h/d', { ...root, PGSSLMODE: 'require' }, 'sslmode=verify-full&sslrootcert=ca'],
+  ['h/d', { PGSSLMODE: 'no-verify', PGSSLCERT: 'c', PGSSLKEY: 'k' }, 'sslmode=no-verify&sslcert=c&sslkey=k'],
+  ['h/d', { PGSSLROOTCERT: 'system' }, 'sslmode=verify-full'],
+  ['h/d', { ...root, PGSSLMODE: 'disable' }, 'sslmode=disable'],
+  ['h/d?sslmode=disable', root, 'sslmode=disable'],
+  ['h/d?sslrootcert=own', { ...root, PGSSLMODE: 'disable' }, 'sslrootcert=own'],
+  ['h/d?uselibpqcompat=true', { PGSSLMODE: 'require' }, 'uselibpqcompat=true&sslmode=verify-full'],
+  ['h/d?uselibpqcompat=true&sslmode=require', {}, 'uselibpqcompat=true&sslmode=require'],
+  ['%2Frun/d', root, ''],
+])('gives the driver for %s with %j the parameters "%s"', (url, variables, query) => {
+  onTestFinished(() => void vi.unstubAllEnvs());
+  for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, value);
+  expect(driverAddress(readAddress(`postgres://${url}`), { host: '', port: '' })).toBe(`postgres:///d?${query}`);
 });
 
 it('passes any user and password on to the driver', async () => {
