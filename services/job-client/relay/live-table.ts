@@ -7,6 +7,8 @@ import { submitStatements } from './submit-sql.js';
 const flaws: Readonly<Record<string, string>> = {
   hidden:
     'row-level security may hide rows of lts_submit from this user; turn it off for that table, or give the user a policy with USING (true)',
+  unchangeable:
+    'row-level security may keep this user from removing rows of lts_submit; give the user a policy with USING (true) also for UPDATE and DELETE',
   'read-only':
     'the database is read-only, so the application inserts elsewhere; lead its address to the server that accepts writes',
   serializable:

@@ -55,10 +55,12 @@ const sqliteNow = "CAST((julianday('now') - 2440587.5) * 86400000 AS bigint)";
 // UNIX_TIMESTAMP(NOW()) would be an hour off when the clocks of the session's time zone go back.
 const mysqlNow = "TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(3)) DIV 1000";
 
-/** Whether the policies of row-level security show all rows to the user, whatever these contain. */
-const postgresShowsAll = `SELECT bool_or(polpermissive AND is_all) AND bool_and(polpermissive OR is_all) FROM (
+/** Whether row-level security gives the user all rows, whatever these contain, for SELECT (r), UPDATE (w) or DELETE (d). */
+const postgresAllowsAll = (
+  command: 'r' | 'w' | 'd',
+): string => `SELECT bool_or(polpermissive AND is_all) AND bool_and(polpermissive OR is_all) FROM (
   SELECT polpermissive, pg_get_expr(polqual, polrelid) = 'true' AS is_all FROM pg_policy
-  WHERE polrelid = to_regclass('lts_submit') AND polcmd IN ('*', 'r') AND polqual IS NOT NULL AND EXISTS (
+  WHERE polrelid = to_regclass('lts_submit') AND polcmd IN ('*', '${command}') AND polqual IS NOT NULL AND EXISTS (
     SELECT FROM unnest(polroles) AS role_id WHERE CASE WHEN role_id = 0 THEN true ELSE pg_has_role(role_id, 'USAGE') END)) AS policies`;
 
 // `job` is text everywhere, because the JSON types of PostgreSQL and MySQL would reorder the keys of a payload.
@@ -83,7 +85,9 @@ const dialects: Record<Dialect, DialectParts> = {
     jobBytes: 'octet_length(job)',
     isGroupListed: 'node_group IN (SELECT json_array_elements_text(CAST(CAST(? AS text) AS json)))',
     listedSeqs: 'SELECT CAST(json_array_elements_text(CAST(CAST(? AS text) AS json)) AS bigint)',
-    flaw: `CASE WHEN row_security_active(to_regclass('lts_submit')) AND (${postgresShowsAll}) IS NOT TRUE THEN 'hidden'
+    flaw: `CASE WHEN row_security_active(to_regclass('lts_submit')) AND (${postgresAllowsAll('r')}) IS NOT TRUE THEN 'hidden'
+      WHEN row_security_active(to_regclass('lts_submit'))
+        AND ((${postgresAllowsAll('w')}) AND (${postgresAllowsAll('d')})) IS NOT TRUE THEN 'unchangeable'
       WHEN current_setting('transaction_read_only') = 'on' THEN 'read-only'
       WHEN current_setting('transaction_isolation') = 'serializable' THEN 'serializable' END`,
     // A wait for a lock would outlast its connection, and so use up the connections of the application.

@@ -1,7 +1,12 @@
 // A relay reads the table into which the application inserts now, or says why it cannot.
+import { once } from 'node:events';
 import { copyFileSync, renameSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { JobClient } from '../../../services/job-client/index.js';
+import { connectTimeoutMs } from '../../../services/job-client/relay/database/connection.js';
+import { connectPostgres } from '../../../services/job-client/relay/database/postgres-connection.js';
+import { readAddress } from '../../../shared/postgres/address.js';
 import { Cluster } from '../../harness/cluster/cluster.js';
 import { eventually } from '../../kit/eventually.js';
 import { lts } from '../../kit/lts.js';
@@ -89,6 +94,23 @@ it('takes the one of several hosts that accepts writes', async () => {
   expect(await isRelayed(second.db, 'second host')).toBe(true);
 });
 
+it('does not wait for a silent host, and names the error of each host if all fail', async () => {
+  const { url } = await openShop('postgres');
+  const silent = createServer((socket) => socket.on('error', () => undefined).resume()).listen(0, '127.0.0.1');
+  onTestFinished(() => void silent.close());
+  await once(silent, 'listening');
+  const { port } = silent.address() as AddressInfo;
+  const both = url.replace('@', `@127.0.0.1:${port},`);
+  const began = performance.now();
+  (await connectPostgres(readAddress(both))).destroy();
+  expect(performance.now() - began).toBeLessThan(connectTimeoutMs);
+
+  silent.close();
+  await expect(connectPostgres(readAddress(both.replace('//postgres@', '//nobody@')))).rejects.toThrow(
+    new RegExp(`${port}: .*ECONNREFUSED.*${portOf(url)}: role "nobody"`),
+  );
+});
+
 it.each(['DELETE', 'WAL'])(
   'reads an SQLite file that has replaced the former one, with the journal %s',
   async (mode) => {
@@ -126,6 +148,12 @@ it('fails with the reason while row-level security may hide rows, and works with
   const own = client.relay({ dialect: 'postgres', query: (sql, values) => session.run(sql, ...values) });
   await expect(own.flush()).rejects.toThrow('row-level security');
   await expect(own.status()).rejects.toThrow('row-level security');
+
+  for (const command of ['SELECT', 'UPDATE']) {
+    await db.run(`CREATE POLICY may_${command} ON lts_submit FOR ${command} TO narrow USING (true)`);
+    await expect(own.flush()).rejects.toThrow('for UPDATE and DELETE');
+  }
+  expect(await status()).not.toContain('row-level security');
   await client.close();
   await session.close();
 

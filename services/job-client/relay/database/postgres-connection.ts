@@ -1,6 +1,9 @@
 import pg from 'pg';
+import { messageOf } from '../../../../shared/errors/lts-error.js';
 import { driverAddress, type PostgresAddress, type PostgresHost } from '../../../../shared/postgres/address.js';
 import { withOfferedTls } from '../../../../shared/postgres/offered-tls.js';
+import { waitForOtherHosts } from '../../../../shared/postgres/other-hosts.js';
+import { systemClock } from '../../../../shared/time/clock.js';
 import { type Connection, connectTimeoutMs } from './connection.js';
 
 /** The timeline of a server, which each promotion raises. Empty if the server accepts no writes. */
@@ -9,18 +12,36 @@ const timelineSql = `SELECT CASE WHEN pg_is_in_recovery() OR current_setting('tr
 
 /** Of several hosts, it takes the one that accepts writes, and of two such the one that was promoted later. */
 export async function connectPostgres(address: PostgresAddress): Promise<Connection> {
-  const tries = await Promise.allSettled(
-    address.hosts.map(async (host) => {
-      const connection = await withOfferedTls(address, host, (each) => connectHost(each, host));
-      return { connection, timeline: address.hosts.length > 1 ? await timelineOf(connection) : '' };
+  const { hosts } = address;
+  const found: { connection: Connection; timeline: string }[] = [];
+  const failures: string[] = [];
+  const writable = Promise.withResolvers<void>();
+  const all = Promise.all(
+    hosts.map(async (host, at) => {
+      try {
+        const connection = await withOfferedTls(address, host, (each) => connectHost(each, host));
+        const timeline = hosts.length > 1 ? await timelineOf(connection) : '';
+        found[at] = { connection, timeline };
+        if (timeline !== '') writable.resolve();
+      } catch (error) {
+        failures[at] = `${hosts.length > 1 ? `${host.host}:${host.port || 5432}: ` : ''}${explained(error)}`;
+      }
     }),
   );
-  const [chosen, ...others] = tries
-    .flatMap((each) => (each.status === 'fulfilled' ? each.value : []))
-    .toSorted((a, b) => b.timeline.localeCompare(a.timeline));
-  for (const { connection } of others) connection.destroy();
-  if (chosen === undefined) throw (tries[0] as PromiseRejectedResult).reason;
+  await Promise.race([all, writable.promise]);
+  await waitForOtherHosts(all, systemClock);
+  const [chosen] = found.toSorted((a, b) => b.timeline.localeCompare(a.timeline));
+  void all.then(() => found.forEach((each) => each === chosen || each.connection.destroy()));
+  if (chosen === undefined) throw new Error(failures.join('; '));
   return chosen.connection;
+}
+
+function explained(error: unknown): string {
+  const code = String((error as { code?: unknown }).code);
+  const text = messageOf(error) || code;
+  return /^(UNABLE_TO_|DEPTH_ZERO_|SELF_SIGNED_)/.test(code)
+    ? `${text}; name the authority of the server by sslrootcert=FILE in the URL, or take any certificate with sslmode=no-verify`
+    : text;
 }
 
 /** Some hosted servers do not show their log. They rank below those that do, and above read-only ones. */

@@ -1,10 +1,7 @@
+import { waitForOtherHosts } from '../../../../../shared/postgres/other-hosts.js';
 import type { Clock } from '../../../../../shared/time/clock.js';
-import { withDeadline } from '../../../../../shared/time/deadline.js';
 import { failureOf, PgFailure } from '../pg-errors.js';
 import { isFormer, type ServerTimeline } from './timelines.js';
-
-/** Time for the other hosts to answer after the first that accepts writes. */
-const othersTimeoutMs = 1_000;
 
 export class OnlyFormerPrimary extends PgFailure {
   constructor(server: string, isNoted: boolean) {
@@ -26,7 +23,7 @@ export async function choosePrimary<C extends { timeline: ServerTimeline | undef
   await Promise.any(tries).catch(({ errors }: { errors: unknown[] }) => {
     throw errors.find((error) => failureOf(server, error, false).kind === 'denied') ?? errors[0];
   });
-  await withDeadline(all, othersTimeoutMs, 'connecting', clock).catch(() => undefined);
+  await waitForOtherHosts(all, clock);
   const best = (): C | undefined => found.filter(Boolean).find(({ timeline }) => !isFormer(timeline));
   const newest = (): C | undefined =>
     found.toSorted((a, b) => (b.timeline?.number ?? 0) - (a.timeline?.number ?? 0))[0];
