@@ -65,7 +65,11 @@ export async function eraseJobs(
 async function namedRun({ store }: EraseDeps, { instance_id: id, node_group: group }: Request): Promise<Page> {
   const row = await store.status.findInstance({ id });
   if (row?.nodeGroup !== group) throw new LtsError('INSTANCE_NOT_FOUND', `group ${group} has no instance ${id}`);
-  if (row.endedAt === 0) throw new LtsError('NOT_ENDED', `run ${id} is ${row.state}; only ended runs can be erased`);
+  if (row.endedAt === 0)
+    throw new LtsError(
+      'NOT_ENDED',
+      `run ${id} is ${row.state}; only ended runs can be erased, so cancel it first or let it end`,
+    );
   if (row.parent !== undefined && (await store.status.findInstance({ id: row.parent })))
     throw invalidField('instance_id', `${id} is a part or step, and is erased with its run; erase ${row.parent}`);
   return { rows: [row] };

@@ -194,7 +194,7 @@ it('spares live runs and their steps, and no retry takes over an erased step', a
   ];
   const id = await submit('flow', { workflow: { steps } });
   const eraseStep = async () => (await stage.during(client.erase({ node_group: 'b', type: 'fail' }))).jobs;
-  await expect(erase(id)).rejects.toMatchObject({ reason: 'NOT_ENDED' });
+  await expect(erase(id)).rejects.toMatchObject({ reason: 'NOT_ENDED', message: expect.stringContaining('cancel it') });
   const [part] = (await stage.during(client.list({ parent: id, states: ['FAILED'] }))).instances;
   await expect(erase(part?.instance_id ?? '')).rejects.toThrow(`erase ${id}`);
   expect(await eraseStep()).toMatchObject([
