@@ -132,7 +132,9 @@ class Transactions:
             self._futile_sleep = sleep
 
     def check_sleep(self, raised: BaseException, *, may_still_commit: bool = False) -> None:
-        """Raises if a Sleep would repeat the same work for ever. Other exceptions need no check."""
+        """Stores a checkpoint that waits only for readers. Raises if a Sleep would repeat the same work for ever."""
+        if not may_still_commit and self._newest_deferred():
+            self.writes.release_readers()
         sleep = deciding_error(raised)
         if not isinstance(sleep, Sleep):
             return
