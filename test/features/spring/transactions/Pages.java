@@ -61,6 +61,15 @@ public class Pages {
     });
   }
 
+  @LtsRunner("locks-in-own-template") public void locksInOwnTemplate(JobContext job) {
+    if (job.task().getAttempt() > 1) return;
+    rows.insert(job, 1);
+    new TransactionTemplate(manager).executeWithoutResult(status -> {
+      rows.jdbc().queryForList("select number from work where task = ? for update", job.task().getJob().getTaskId());
+      throw shortSleep();
+    });
+  }
+
   @LtsRunner("writes-in-own-template") public void writesInOwnTemplate(JobContext job) {
     new TransactionTemplate(manager).executeWithoutResult(status -> insertAndSleepOnce(job));
   }

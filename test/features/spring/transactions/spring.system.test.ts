@@ -105,7 +105,8 @@ it('no checkpoint is stored ahead of its transaction, and a Sleep commits', asyn
   expect.soft(await messageOf('writes-in-own-template')).toContain('cannot sleep, because that has rolled back');
   for (const task of ['asks-for-rollback', 'declares-rollback'])
     expect.soft(await run(task), task).toBe('SUCCEEDED [2]');
-  expect(await run('polls-in-own-template')).toBe('SUCCEEDED [1]');
+  for (const task of ['polls-in-own-template', 'locks-in-own-template'])
+    expect(await run(task), task).toBe('SUCCEEDED [1]');
   application.child.kill('SIGTERM');
   await application.exited;
 });

@@ -11,6 +11,11 @@ import org.springframework.util.ClassUtils;
 final class PostgresTransactions {
   private static final boolean HAS_POSTGRES =
       isPresent("org.postgresql.core.BaseConnection") && isPresent("org.springframework.jdbc.datasource.ConnectionHolder");
+  /** A lock on a row assigns an id too, but only a write takes a stronger lock on the table. */
+  private static final String HAS_ONLY_READ = """
+      SELECT CASE WHEN txid_current_if_assigned() IS NULL THEN true ELSE NOT EXISTS (
+        SELECT FROM pg_locks WHERE pid = pg_backend_pid() AND locktype = 'relation'
+        AND mode NOT IN ('AccessShareLock', 'RowShareLock')) END""";
 
   private PostgresTransactions() {}
 
@@ -39,8 +44,8 @@ final class PostgresTransactions {
       try {
         var connection = holder.getConnection();
         if (!connection.isWrapperFor(BaseConnection.class)) return false;
-        try (var statement = connection.createStatement(); var row = statement.executeQuery("SELECT txid_current_if_assigned()")) {
-          return row.next() && row.getString(1) == null;
+        try (var statement = connection.createStatement(); var row = statement.executeQuery(HAS_ONLY_READ)) {
+          return row.next() && row.getBoolean(1);
         }
       } catch (SQLException unknown) {
         return false;
