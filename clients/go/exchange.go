@@ -19,10 +19,9 @@ const (
 	// gatherTime lets short jobs that began together share the call for their ends.
 	gatherTime = 2 * time.Millisecond
 	// maxCallBytes is well below what nginx accepts by default.
-	maxCallBytes    = 400_000
-	maxItems        = 1_000
-	maxWaitingLines = 20_000
-	maxLogTries     = 5
+	maxCallBytes = 400_000
+	maxItems     = 1_000
+	maxLogTries  = 5
 	// maxWaitingRuns may wait for parts, or one for each slot, before the worker takes no more runs of their types.
 	maxWaitingRuns = 16
 )
@@ -38,11 +37,6 @@ func (l *lane) isReady() bool { return !l.isBusy && time.Now().After(l.readyAt) 
 
 // room returns the size of the next call. It shrinks after failures, in case a proxy refuses large requests.
 func (l *lane) room() int { return maxCallBytes >> (2 * l.failures) }
-
-type heldLine struct {
-	held *heldAttempt
-	line *ltspb.LogLine
-}
 
 // exchange begins a call. settle gets an answer for each item, which is nil if the item must be sent again.
 func (s *session) exchange(l *lane, request *ltspb.ExchangeTasksRequest, settle func([]*ltspb.ExchangeAnswer, error)) {
@@ -141,7 +135,7 @@ func (s *session) sendEnds() {
 	var sent []*heldAttempt
 	request, size := &ltspb.ExchangeTasksRequest{}, 0
 	for _, h := range s.ended {
-		awaitsLines := h.unsentLines > 0 && s.logs.failures == 0 && time.Since(h.renewedAt) < s.Lease/3
+		awaitsLines := !h.lines.isEmpty() && s.logs.failures == 0 && time.Since(h.renewedAt) < s.Lease/3
 		if !awaitsLines && size <= max(s.ends.room(), 4_096) && len(sent) < maxItems {
 			sent, request.Ends, size = append(sent, h), append(request.Ends, h.end), size+proto.Size(h.end)
 		}
@@ -211,41 +205,60 @@ func (s *session) sendExtensions() {
 }
 
 func (s *session) queueLine(h *heldAttempt, line *ltspb.LogLine) {
-	if len(s.lines) < maxWaitingLines {
-		h.unsentLines++
-		s.lines = append(s.lines, heldLine{h, line})
-	} else if !h.hasDroppedLines {
-		h.hasDroppedLines = true
-		h.log.Warn("lts: lines of the run's log are dropped, because too many wait")
+	if h.lines.isEmpty() {
+		s.logging = append(s.logging, h)
 	}
+	before := h.lines.bytes()
+	h.lines.add(line, s.waitingBytes > maxWaitingBytes)
+	s.waitingBytes += h.lines.bytes() - before
 }
 
 func (s *session) sendLogs() {
-	if len(s.lines) == 0 || !s.logs.isReady() {
+	if len(s.logging) == 0 || !s.logs.isReady() {
 		return
 	}
-	request, items, count := &ltspb.ExchangeTasksRequest{}, map[*heldAttempt]*ltspb.ExtendTaskRequest{}, 0
-	for size := 0; count < min(len(s.lines), maxItems) && size <= s.logs.room(); count++ {
-		h, line := s.lines[count].held, s.lines[count].line
-		if items[h] == nil {
-			items[h] = h.extension()
-			request.Extends = append(request.Extends, items[h])
+	request, count, size := &ltspb.ExchangeTasksRequest{}, 0, 0
+	for _, h := range s.logging {
+		item := h.extension()
+		for _, line := range h.lines.oldest.lines {
+			if count == maxItems || size > s.logs.room() {
+				break
+			}
+			item.Logs, count, size = append(item.Logs, line), count+1, size+proto.Size(line)
 		}
-		items[h].Logs, size = append(items[h].Logs, line), size+proto.Size(line)
+		if len(item.Logs) == 0 {
+			break
+		}
+		request.Extends = append(request.Extends, item)
 	}
 	s.exchange(&s.logs, request, func(_ []*ltspb.ExchangeAnswer, err error) {
-		if err != nil {
-			if s.logs.failures < maxLogTries {
-				return
+		switch {
+		case err == nil:
+			s.removeLines(request.Extends)
+		case s.logs.failures < maxLogTries:
+		case s.isClosing():
+			s.log.Warn("lts: all waiting lines of the runs' logs are dropped", "error", err)
+			for _, h := range s.logging {
+				h.lines = logBacklog{}
 			}
-			if s.isClosing() {
-				count = len(s.lines)
-			}
+			s.logging, s.waitingBytes = nil, 0
+		default:
 			s.log.Warn("lts: lines of the runs' logs are dropped", "count", count, "error", err)
+			s.removeLines(request.Extends)
 		}
-		for _, each := range s.lines[:count] {
-			each.held.unsentLines--
-		}
-		s.lines = slices.Delete(s.lines, 0, count)
 	})
+}
+
+// removeLines removes the lines of a call, which has an item for each of the first attempts. Those then wait behind the others.
+func (s *session) removeLines(items []*ltspb.ExtendTaskRequest) {
+	for _, item := range items {
+		h := s.logging[0]
+		s.logging = s.logging[1:]
+		before := h.lines.bytes()
+		h.lines.removeFirst(len(item.Logs))
+		s.waitingBytes += h.lines.bytes() - before
+		if !h.lines.isEmpty() {
+			s.logging = append(s.logging, h)
+		}
+	}
 }

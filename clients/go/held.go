@@ -25,8 +25,7 @@ type heldAttempt struct {
 	stop, dropLease      context.CancelCauseFunc
 	renewedAt, stoppedAt time.Time
 	isReported, wasSent  bool
-	hasDroppedLines      bool
-	unsentLines          int
+	lines                logBacklog
 	// hasToldOfWait is true once the tracker knows that the attempt waits for parts.
 	hasToldOfWait bool
 	end           *ltspb.EndTaskRequest

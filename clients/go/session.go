@@ -30,7 +30,9 @@ type session struct {
 	waiting map[*heldAttempt]string
 	// ended has the attempts whose end is not stored yet. They keep their slots, so that none pile up.
 	ended []*heldAttempt
-	lines []heldLine
+	// logging has the attempts whose log lines wait, and waitingBytes is the memory of those.
+	logging      []*heldAttempt
+	waitingBytes int
 	// asked is the number of tasks that open calls may bring.
 	asked                         int
 	polls, ends, extensions, logs lane
@@ -56,7 +58,7 @@ func (s *session) run(stop <-chan struct{}) error {
 	defer s.cancel()
 	defer s.sayGoodbye(true)
 	ticks := time.Tick(50 * time.Millisecond)
-	for !s.isClosing() || len(s.running)+len(s.ended)+len(s.lines)+s.asked > 0 {
+	for !s.isClosing() || len(s.running)+len(s.ended)+len(s.logging)+s.asked > 0 {
 		s.sendEnds()
 		s.sendPoll()
 		s.sendLogs()

@@ -4,9 +4,9 @@ import math
 import time
 from typing import Any
 
-from ._values import Json, encode
+from ._log_backlog import LogBacklog
+from ._values import Json
 
-_MAX_WAITING_LINES = 10_000
 # Longest pause between two extensions, and so the time until a runner learns of a cancel.
 MAX_EXTEND_PAUSE = 2.0
 
@@ -28,7 +28,7 @@ class Attempt:
         #: Type of a part that the runner waits for. Once it is set, the attempt takes no slot.
         self.awaited_type = ""
         self.progress: Json = {}
-        self.lines: list[Json] = []
+        self.lines = LogBacklog()
         self.lines_in_flight = 0
         self.end: Json | None = None
         #: Reports that have failed in a row, and those of them that had log lines.
@@ -47,16 +47,5 @@ class Attempt:
             if not self.awaited_type:
                 self.extend_at = 0
             self.awaited_type = value
-        elif len(self.lines) < _MAX_WAITING_LINES:
-            self.lines.append(value)
         else:
-            self.lines[-1]["truncated"] = True
-
-    def first_lines(self, max_bytes: int) -> list[Json]:
-        """Returns the oldest lines that fit into one report, and at least one if there is any."""
-        lines = self.lines[:1_000]
-        for count, line in enumerate(lines):
-            max_bytes -= len(encode(line))
-            if max_bytes < 0:
-                return lines[:count or 1]
-        return lines
+            self.lines.add(value)

@@ -121,7 +121,7 @@ class Session:
             return False
         if not attempt.lines or attempt.failures or now > min(attempt.renewed_at + self._lease / 2, attempt.limit_at):
             return True
-        return not attempt.lines_in_flight and len(attempt.first_lines(self._max_bytes // 2)) == len(attempt.lines)
+        return not attempt.lines_in_flight and len(attempt.lines.first(self._max_bytes // 2)) == len(attempt.lines)
 
     def _poll(self, ends: int) -> Json | None:
         """Returns a poll for the free slots. A result keeps its slot until it is sent, so that none pile up."""
@@ -147,7 +147,7 @@ class Session:
                 item = {**attempt.name, **attempt.progress, "waiting": bool(attempt.awaited_type)}
             room = self._max_bytes // 2 - size
             if attempt.lines and room > 0 and not (attempt.failures or attempt.lines_in_flight):
-                item["logs"] = attempt.first_lines(room)
+                item["logs"] = attempt.lines.first(room)
             size += len(encode(item))
             if items and (size > self._max_bytes or len(items) == _MAX_ITEMS):
                 break
@@ -286,7 +286,7 @@ class Session:
             attempt.lines_in_flight = 0
 
     def _drop_sent_lines(self, attempt: Attempt) -> None:
-        del attempt.lines[:attempt.lines_in_flight]
+        attempt.lines.remove_first(attempt.lines_in_flight)
         attempt.lines_in_flight = attempt.log_failures = 0
         if not attempt.lines:
             self._trailing.discard(attempt)

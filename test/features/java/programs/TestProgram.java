@@ -133,6 +133,14 @@ public class TestProgram {
         job.progress(0.5, "");
         yield hold(job);
       }
+      case "burst" -> {
+        for (int line = 0; line < action.count; line++) {
+          var level = line % 10 == 0 ? "WARN" : line % 1000 == 999 ? "ERROR" : "INFO";
+          job.log(lts.proto.LogLevel.valueOf("LOG_LEVEL_" + level), line + " " + action.text);
+        }
+        job.progress(0.5, "");
+        yield hold(job);
+      }
       case "cut" -> done(job, CUT_TEXT);
       case "signals" -> done(job, String.join(",", action.text.lines().map(job.task().getRunState().getSignalsMap()::get).toList()));
       case "period" -> {

@@ -15,6 +15,41 @@ async function finish(stage: Stage, task: string): Promise<void> {
   expect(await stage.ended(task)).toBe('SUCCEEDED: released');
 }
 
+/** Returns the log of a job that writes all its lines while none can be sent. */
+async function logOfBurst(stage: Stage, count: number): Promise<string[]> {
+  const task = `burst-${count}`;
+  const gate = Promise.withResolvers<void>();
+  stage.proxy.largeCallsGate = gate.promise;
+  await stage.begin(task, { do: 'burst', count, text: 'x' });
+  gate.resolve();
+  await finish(stage, task);
+  return (await stage.client.logs(stage.nameOf(task))).map(({ text }) => text);
+}
+
+async function logBursts(stage: Stage): Promise<void> {
+  const lines = Array.from({ length: 50_000 }, (_, number) => `${number} x`);
+  const whole = await logOfBurst(stage, 20_000);
+  expect(whole.length).toBe(20_000);
+  expect(whole.every((text, at) => text === lines[at])).toBe(true);
+
+  const log = await logOfBurst(stage, lines.length);
+  expect(log.at(-1)).toBe(lines.at(-1));
+  const gapStart = log.findIndex((text, at) => text !== lines[at]);
+  const gap = lines.slice(gapStart, -20_000);
+  const isWarning = (text: string): boolean => text.endsWith('0 x');
+  const warningCount = log.slice(gapStart, -20_000).filter(isWarning).length;
+  // A warning at the very start of the gap looks like one of the oldest lines.
+  expect(warningCount).toBeOneOf([999, 1_000]);
+  const warnings = new Set(gap.filter(isWarning).slice(0, warningCount));
+  const spared = gap.filter((text) => warnings.has(text) || text.endsWith('999 x'));
+  expect(gapStart).toBeGreaterThanOrEqual(10_000);
+  expect(log.slice(gapStart)).toEqual([
+    ...spared,
+    expect.stringMatching(`^${gap.length - spared.length} lines were dropped`),
+    ...lines.slice(-20_000),
+  ]);
+}
+
 /** Lets a job end while the proxy fails. */
 async function endDuring(stage: Stage, fault: Fault): Promise<void> {
   const task = `during-${fault}`;
@@ -169,6 +204,13 @@ export const faultCases: readonly Case[] = [
       expect((await texts()).slice(-1_000)).toEqual(thousandFrom(2_000));
       await finish(stage, 'long-log');
     },
+  },
+  {
+    name: 'a burst of 20,000 lines stays whole, and a larger one keeps its ends, warnings and errors',
+    needs: ['logs'],
+    isLong: true,
+    setup: { hasProxy: true },
+    play: logBursts,
   },
   {
     name: 'large logs pass a default nginx, and cost neither lease nor result behind a stricter proxy',

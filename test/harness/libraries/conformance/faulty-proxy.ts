@@ -33,6 +33,8 @@ export class FaultyProxy {
   isOlder = false;
   /** Larger requests get a 413. The default is that of nginx. */
   maxBodyBytes = 1024 * 1024;
+  /** Requests of more than 2 KiB wait for it. */
+  largeCallsGate: Promise<void> | undefined;
   /** Number of calls that have met a fault. */
   hits = 0;
   /** Number of calls and streams that are open now. */
@@ -61,6 +63,7 @@ export class FaultyProxy {
       if (fault !== undefined) this.hits++;
       if (fault === 'hang') return;
       if (typeof fault === 'number') return call.refuse(fault);
+      if (body.length > 2_048) await this.largeCallsGate;
       const reply = await call.forward(body);
       if (this.fault === 'drop') call.abort();
       else reply();

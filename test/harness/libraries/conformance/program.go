@@ -153,6 +153,17 @@ func obey(ctx context.Context, job *lts.Job[action]) (string, error) {
 			job.Logger.Info(fmt.Sprintf("%d %s", number, text))
 		}
 		job.Progress(0.5, "")
+	case "burst":
+		for number := range job.Payload.Count {
+			write := job.Logger.Info
+			if number%10 == 0 {
+				write = job.Logger.Warn
+			} else if number%1000 == 999 {
+				write = job.Logger.Error
+			}
+			write(fmt.Sprintf("%d %s", number, text))
+		}
+		job.Progress(0.5, "")
 	case "batches":
 		return runBatches(ctx, job)
 	case "waits":

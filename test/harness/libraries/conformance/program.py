@@ -61,6 +61,14 @@ def log(task: Task, action: Any) -> str:
     return hold(task, task.sleep)
 
 
+def burst(task: Task, action: Any) -> str:
+    for number in range(action["count"]):
+        level: Any = "WARN" if number % 10 == 0 else "ERROR" if number % 1000 == 999 else "INFO"
+        task.log(f"{number} {action['text']}", level)
+    task.progress(0.5)
+    return hold(task, task.sleep)
+
+
 def parts(task: Task, action: Any) -> str:
     given = [{"name": name, "type": "obey", "payload_json": each} for name, each in action["parts"].items()]
     if action.get("wait"):
@@ -121,6 +129,7 @@ actions: dict[str, Callable[[Task, Any], object]] = {
     "save": save,
     "input": lambda task, action: task.inputs[action["text"]],
     "log": log,
+    "burst": burst,
     "parts": parts,
     "period": period,
     "cut": lambda task, action: CUT_TEXT,

@@ -43,6 +43,7 @@
  *     save     [checkpoints] without a checkpoint, saves `text` and sleeps for 1 ms; with one, returns the saved text
  *     input    [inputs] returns the input that `text` names
  *     log      [logs] logs `count` lines "NUMBER TEXT", from 0, reports the progress 0.5, and goes on as `hold`
+ *     burst    [logs] as `log`, but a line whose NUMBER ends in 0 is a warning, and one whose NUMBER ends in 999 an error
  *     block    [abandons or kills] as `hold`, but ignores each request to stop
  *     swallow  [mark-done] as `hold`, but when it is asked to stop, it returns "stopped". If `text` is "done", it calls `markDone` first
  *     spawn    [kills] runs `/bin/sh -c TEXT` and waits for it

@@ -1,27 +1,17 @@
 package lts;
 
 import java.lang.System.Logger.Level;
-import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import lts.proto.*;
 
 /** Sends the log lines of attempts in calls of their own, so that no lease and no result depends on them. */
 final class RunLogs {
-  private static final int MAX_ATTEMPT_BYTES = 4 << 20;
-  private static final int MAX_TOTAL_BYTES = 32 << 20;
-  /** Approximate memory of a line besides its text. */
-  private static final int LINE_BYTES = 100;
+  private static final int MAX_TOTAL_BYTES = 64 << 20;
   /** Failed calls after which the lines of an attempt are dropped, once its result is stored. */
   private static final int MAX_LATE_FAILURES = 10;
 
-  private static final class Backlog {
-    final ArrayDeque<LogLine> lines = new ArrayDeque<>();
-    int bytes;
-    int lateFailures;
-  }
-
-  private final Map<HeldAttempt, Backlog> backlogs = new LinkedHashMap<>();
+  private final Map<HeldAttempt, LogBacklog> backlogs = new LinkedHashMap<>();
   private final Exchange exchange;
   private int totalBytes;
   /** Shrinks after a failure, because a proxy may have refused the size. */
@@ -32,13 +22,10 @@ final class RunLogs {
   }
 
   synchronized void add(HeldAttempt attempt, LogLine line) {
-    var backlog = backlogs.computeIfAbsent(attempt, key -> new Backlog());
-    if (backlog.bytes > MAX_ATTEMPT_BYTES || totalBytes > MAX_TOTAL_BYTES) {
-      if (!backlog.lines.isEmpty() && backlog.lines.getLast().getTruncated()) return;
-      line = line.toBuilder().setText("log lines were dropped: too many are waiting").setTruncated(true).build();
-    }
-    backlog.lines.add(line);
-    count(backlog, sizeOf(line));
+    var backlog = backlogs.computeIfAbsent(attempt, key -> new LogBacklog());
+    int before = backlog.bytes;
+    backlog.add(line, totalBytes > MAX_TOTAL_BYTES);
+    totalBytes += backlog.bytes - before;
     notifyAll();
   }
 
@@ -80,8 +67,8 @@ final class RunLogs {
     int lines = 0;
     for (var entry : backlogs.entrySet()) {
       var item = entry.getKey().name();
-      for (var line : entry.getValue().lines) {
-        bytes += sizeOf(line);
+      for (var line : entry.getValue().oldest) {
+        bytes += LogBacklog.bytesOf(line);
         if (++lines > Limits.BATCH_ITEMS || lines > 1 && bytes > batchBytes) break;
         item.addLogs(line);
       }
@@ -96,23 +83,16 @@ final class RunLogs {
   private synchronized boolean dropsAfterFailure(HeldAttempt attempt) {
     var backlog = backlogs.get(attempt);
     if (!attempt.isReleased || ++backlog.lateFailures < MAX_LATE_FAILURES) return false;
-    remove(attempt, backlog.lines.size());
+    totalBytes -= backlogs.remove(attempt).bytes;
     return true;
   }
 
   private synchronized void remove(HeldAttempt attempt, int lines) {
     var backlog = backlogs.get(attempt);
     backlog.lateFailures = 0;
-    for (int done = 0; done < lines; done++) count(backlog, -sizeOf(backlog.lines.remove()));
-    if (backlog.lines.isEmpty()) backlogs.remove(attempt);
-  }
-
-  private void count(Backlog backlog, int bytes) {
-    backlog.bytes += bytes;
-    totalBytes += bytes;
-  }
-
-  private static int sizeOf(LogLine line) {
-    return line.getSerializedSize() + LINE_BYTES;
+    int before = backlog.bytes;
+    backlog.removeFirst(lines);
+    totalBytes += backlog.bytes - before;
+    if (backlog.oldest.isEmpty()) backlogs.remove(attempt);
   }
 }

@@ -1,0 +1,101 @@
+package lts
+
+import (
+	"fmt"
+
+	"light-task-scheduler/lts/ltspb"
+)
+
+const (
+	// oldestRoom and newestRoom limit the waiting lines of an attempt. A line takes 1 for each KiB that it begins.
+	oldestRoom = 10_000
+	newestRoom = 20_000
+	// crowdedRoom replaces both while the lines of all attempts exceed maxWaitingBytes.
+	crowdedRoom     = 100
+	maxWaitingBytes = 64 << 20
+	// lineBytes is the approximate memory of a line besides its text.
+	lineBytes = 100
+	// maxSpared warnings, and as many errors, stay of one gap.
+	maxSpared = 1_000
+)
+
+// lineQueue is a list of log lines with their size.
+type lineQueue struct {
+	lines       []*ltspb.LogLine
+	size, bytes int
+}
+
+func (q *lineQueue) push(line *ltspb.LogLine) {
+	q.lines = append(q.lines, line)
+	q.size += len(line.Text)/1024 + 1
+	q.bytes += len(line.Text) + lineBytes
+}
+
+func (q *lineQueue) pop() *ltspb.LogLine {
+	line := q.lines[0]
+	q.lines[0], q.lines = nil, q.lines[1:]
+	q.size -= len(line.Text)/1024 + 1
+	q.bytes -= len(line.Text) + lineBytes
+	return line
+}
+
+// logBacklog has the log lines of one attempt that the server has not taken yet. If too many wait, a gap opens between
+// the oldest and the newest. Only the oldest are sent.
+type logBacklog struct {
+	// spared has the warnings and errors of the gap.
+	oldest, spared, newest    lineQueue
+	warnings, errors, dropped int
+}
+
+func (b *logBacklog) isEmpty() bool { return len(b.oldest.lines) == 0 }
+
+func (b *logBacklog) bytes() int { return b.oldest.bytes + b.spared.bytes + b.newest.bytes }
+
+func (b *logBacklog) add(line *ltspb.LogLine, isCrowded bool) {
+	forOldest, forNewest := oldestRoom, newestRoom
+	if isCrowded {
+		forOldest, forNewest = crowdedRoom, crowdedRoom
+	}
+	if len(b.newest.lines) == 0 && b.oldest.size < forOldest {
+		b.oldest.push(line)
+		return
+	}
+	b.newest.push(line)
+	for b.newest.size > forNewest {
+		b.widenGap()
+	}
+}
+
+func (b *logBacklog) widenGap() {
+	switch line := b.newest.pop(); {
+	case line.Level == ltspb.LogLevel_LOG_LEVEL_WARN && b.warnings < maxSpared:
+		b.warnings++
+		b.spared.push(line)
+	case line.Level == ltspb.LogLevel_LOG_LEVEL_ERROR && b.errors < maxSpared:
+		b.errors++
+		b.spared.push(line)
+	default:
+		b.dropped++
+	}
+}
+
+func (b *logBacklog) removeFirst(count int) {
+	for range count {
+		b.oldest.pop()
+	}
+	if b.isEmpty() {
+		b.closeGap()
+	}
+}
+
+func (b *logBacklog) closeGap() {
+	next := b.spared
+	if b.dropped > 0 {
+		text := fmt.Sprintf("%d lines were dropped: they came faster than the worker could send them", b.dropped)
+		next.push(&ltspb.LogLine{At: b.newest.lines[0].At, Level: ltspb.LogLevel_LOG_LEVEL_WARN, Text: text, Truncated: true})
+	}
+	for _, line := range b.newest.lines {
+		next.push(line)
+	}
+	*b = logBacklog{oldest: next}
+}
