@@ -106,7 +106,7 @@ it('no checkpoint is stored ahead of its transaction, and a Sleep commits', asyn
   for (const task of ['asks-for-rollback', 'declares-rollback'])
     expect.soft(await run(task), task).toBe('SUCCEEDED [2]');
   for (const task of ['polls-in-own-template', 'locks-in-own-template'])
-    expect(await run(task), task).toBe('SUCCEEDED [1]');
+    expect.soft(await run(task), task).toBe('SUCCEEDED [1]');
   application.child.kill('SIGTERM');
   await application.exited;
 });
