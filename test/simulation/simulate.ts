@@ -10,6 +10,7 @@ import { sessionMs } from './sim-registry.js';
 import { startStoreFaults } from './store-faults.js';
 import { World } from './world.js';
 import { startWrongTrackers } from './wrong-trackers.js';
+import { demandOf } from '../../services/job-tracker/store/demand.js';
 
 /** Result of a seed. */
 export interface Run {
@@ -150,9 +151,7 @@ async function drainOne(world: World, operators: Operators): Promise<void> {
 function canStart(world: World, group: string): boolean {
   // Operators remove the limits when the owner is back.
   if (world.history.limits.holds(group, world.scheduler.now - slackMs)) return false;
-  const ready = world.db.tables
-    .in('READY')
-    .filter((row) => row.nodeGroup === group && row.policy.placement?.binds !== true);
+  const ready = world.db.tables.in('READY').filter((row) => row.nodeGroup === group && demandOf(row) === row.type);
   return world.runningWorkers.some(({ place, runner, leaving }) => {
     const free =
       place.nodeGroup === group &&

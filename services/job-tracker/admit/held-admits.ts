@@ -11,6 +11,7 @@ import type { Reservation } from '../dispatch/reservation.js';
 import type { Bundle } from '../queue/fair-queue.js';
 import type { GroupQueue } from '../queue/owned-groups.js';
 import type { Admit } from '../store/transitions.js';
+import { ruleFor } from '../store/run-marks.js';
 
 /** Stores an admit that was held, with a slot if it has got one. */
 export type StoreAdmit = (reservation: Reservation | undefined) => void;
@@ -59,8 +60,9 @@ export class HeldAdmits {
    */
   hold(group: GroupQueue, admit: Admit, bundle: Bundle | undefined, store: StoreAdmit): boolean {
     const queue = this.#queues.get(group);
-    const { placement, limitKey, startWithinMs } = admit.policy;
-    const isPlain = admit.dueAt <= admit.createdAt && (placement ?? startWithinMs ?? admit.runState) === undefined;
+    const { limitKey, startWithinMs } = admit.policy;
+    const isPlain =
+      admit.dueAt <= admit.createdAt && (ruleFor(admit.policy) ?? startWithinMs ?? admit.runState) === undefined;
     const isAlike = admit.priority === (queue?.admits[0]?.admit ?? admit).priority;
     // An admit that its key will hold needs no slot, and waits only to stay behind the others.
     const followsAtOnce = (bundle?.lastOrder ?? -1) >= 0 || (queue === undefined && group.queuedKeys.has(limitKey));

@@ -18,7 +18,6 @@ import type { FollowCommits } from '../queue/follow-commits.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
 import type { Failure } from '../rerun/history/left-out-parts.js';
 import { policyText } from '../store/common/policy-text.js';
-import { ruleForChunks } from '../store/placement-rule.js';
 import type { InstanceRow, WithStatus } from '../store/status-store.js';
 import type { Admit, OutcomeOf, Transition } from '../store/transitions.js';
 
@@ -74,10 +73,9 @@ async function nextRun(deps: PassMessagesDeps, run: Execution): Promise<Instance
 }
 
 /** Returns the policy with which a run without `passes_messages` passes on those that it gets. */
-function successorPolicyText({ job, inherited, demandsChunks }: InstanceRow): string {
+function successorPolicyText({ job, inherited, marks }: InstanceRow): string {
   const policy = policyOf(decodeJob(job ?? Buffer.alloc(0)));
-  const placement = demandsChunks ? ruleForChunks(policy.placement) : policy.placement;
-  return policyText({ ...policy, placement, inherited, passesMessages: 'successor' });
+  return policyText({ ...policy, marks, inherited, passesMessages: 'successor' });
 }
 
 /** @param follow called in the turn of the commit */

@@ -127,6 +127,7 @@ const ownFields = Object.keys({
   failOnLoss: true,
   retry: true,
   placement: true,
+  marks: true,
   rootTime: true,
   followers: true,
   titled: true,

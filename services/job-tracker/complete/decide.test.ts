@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { type AttemptOutcome, mayFollow } from '../store/instance-state.js';
-import { withLastWait, withOnlyWaits } from '../store/only-waits.js';
 import { ruleOf } from '../store/placement-rule.js';
 import type { RunPolicy } from '../store/queue-rows.js';
 import { decide, type EndHints, type FinishedRun } from './decide.js';
+import { withNextMarks } from './next-marks.js';
 
 const policy: RunPolicy = { maxRetryTimes: 2, timeoutMs: 0, maxLost: 3, failOnLoss: false };
 const run = (more: Partial<FinishedRun> = {}): FinishedRun => ({
@@ -17,7 +17,9 @@ const run = (more: Partial<FinishedRun> = {}): FinishedRun => ({
 });
 const now = 1_000_000;
 const once: RunPolicy = { ...policy, failOnLoss: true, placement: ruleOf('{"tags":["bank"]}') };
-const waiting = withOnlyWaits(once);
+const waiting: RunPolicy = { ...once, marks: { onlyWaits: true } };
+const lastWait: RunPolicy = { ...once, marks: { onlyWaits: true, isLastWait: true } };
+const unread: RunPolicy = { ...policy, marks: { unreadBy: ['a'] } };
 const handOver = { dueAt: now, retryTimes: 0, lostTimes: 0, isHandOver: true } as const;
 
 const cases: [string, FinishedRun, AttemptOutcome, EndHints, ReturnType<typeof decide>][] = [
@@ -61,9 +63,17 @@ const cases: [string, FinishedRun, AttemptOutcome, EndHints, ReturnType<typeof d
     run({ policy: once }),
     'INTERRUPTED',
     { isEndingKept: true, scheduleStopped: true },
-    { ...handOver, outlivesSchedule: true, policy: withLastWait(once) },
+    { ...handOver, outlivesSchedule: true, policy: lastWait },
   ],
-  ['no retry follows such a wait', run({ policy: withLastWait(waiting) }), 'EXCEPTION', {}, { state: 'FAILED' }],
+  ['no retry follows such a wait', run({ policy: lastWait }), 'EXCEPTION', {}, { state: 'FAILED' }],
+  [
+    'each worker that cannot read the payload joins the mark, and uses up nothing',
+    run({ policy: unread }),
+    'FAILED',
+    { unreadBy: 'b' },
+    { ...handOver, policy: { ...policy, marks: { unreadBy: ['a', 'b'] } } },
+  ],
+  ['any other end removes that mark', run({ policy: unread }), 'INTERRUPTED', {}, { ...handOver, policy }],
   ['success ends', run(), 'SUCCESS', {}, { state: 'SUCCEEDED' }],
   ['failed ends without a retry', run(), 'FAILED', {}, { state: 'FAILED' }],
   [
@@ -133,7 +143,7 @@ const cases: [string, FinishedRun, AttemptOutcome, EndHints, ReturnType<typeof d
 
 describe('decide', () => {
   it.each(cases)('%s', (_name, finished, outcome, hints, expected) => {
-    expect(decide(finished, outcome, hints, now)).toEqual(expected);
+    expect(withNextMarks(decide(finished, outcome, hints, now), finished.policy, outcome, hints)).toEqual(expected);
   });
 
   it('makes only transitions that the state machine allows', () => {

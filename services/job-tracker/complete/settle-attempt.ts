@@ -4,13 +4,13 @@ import { finalMessage } from '../../../shared/workflow/kept-ending.js';
 import type { CommitPipeline, Settle } from '../queue/commit-pipeline.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
-import { onlyWaits } from '../store/only-waits.js';
 import type { AttemptEnd, Finish } from '../store/transitions.js';
 import { decide, type EndHints } from './decide.js';
 import type { Followers } from './followers.js';
 import { type Failure, type LeftOutDeps, leftOutParts } from '../rerun/history/left-out-parts.js';
 import { refuseSleep } from './refuse-sleep.js';
 import type { RunParts } from './run-parts.js';
+import { withNextMarks } from './next-marks.js';
 
 /** Time after which a check of parts counts as a delay. */
 const slowCheckMs = 1_000;
@@ -112,7 +112,8 @@ export class AttemptSettlement {
     // After a rewind, the number of a run that was loaded before can be that of another.
     if (this.#deps.groups.executions.get(id) !== execution)
       throw new LtsError('LOADING', `the partition of run ${id} was released before its end`);
-    const next = decide(execution, end.outcome, this.#withKeptEnding(execution, end, hints), at);
+    const allHints = this.#withKeptEnding(execution, end, hints);
+    const next = withNextMarks(decide(execution, end.outcome, allHints, at), execution.policy, end.outcome, allHints);
     const stored = 'state' in next ? lastEnd(end, next.state === 'CANCELLED' ? execution.cancelReason : '') : end;
     return { kind: 'finish', partition, seq, attempt, end: stored, next, at };
   }
@@ -148,7 +149,7 @@ export class AttemptSettlement {
     const { groups } = this.#deps;
     const isEndingKept =
       execution.policy.failOnLoss &&
-      (onlyWaits(execution.policy) || (outcome === 'INTERRUPTED' && endCause === 'END_CAUSE_OUTCOME_KEPT')) &&
+      (execution.policy.marks?.onlyWaits || (outcome === 'INTERRUPTED' && endCause === 'END_CAUSE_OUTCOME_KEPT')) &&
       !groups.isInDoubt(execution);
     return isEndingKept ? { ...hints, isEndingKept } : hints;
   }

@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { demandOf, readDemand, ruleOf, type StoredRule } from '../store/placement-rule.js';
+import { ruleOf, type StoredRule } from '../store/placement-rule.js';
 import { GroupWorkers } from './group-workers.js';
 import type { Worker } from './worker.js';
+import { demandOf, readDemand } from '../store/demand.js';
 
 const ruled = (rule: StoredRule) => ({ type: 'a', policy: { placement: ruleOf(JSON.stringify(rule)) } });
 

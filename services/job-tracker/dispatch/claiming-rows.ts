@@ -4,10 +4,10 @@
  * behind the ready set, because that may be full of rows that wait for something else.
  */
 import type { ReadySet } from '../queue/ready-set.js';
-import { demandOf, readDemand } from '../store/placement-rule.js';
 import type { ReadyKey, ReadyRow } from '../store/queue-rows.js';
 import { compareReady } from '../store/ready-key.js';
 import type { GroupWorkers } from './group-workers.js';
+import { demandOf, readDemand } from '../store/demand.js';
 
 /** Takes the first row that can start, after the rows before it have made their claims. */
 export function shiftClaiming(workers: GroupWorkers, ready: ReadySet): ReadyRow | undefined {

@@ -3,7 +3,6 @@ import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { FollowCommits } from '../queue/follow-commits.js';
 import { riskOf, type RunAtRisk } from '../queue/loss-risk.js';
 import { busyOf, type Execution, type GroupQueue, type OwnedGroups } from '../queue/owned-groups.js';
-import { type Demanding, readDemand } from '../store/placement-rule.js';
 import type { ReadyRow, RunPolicy } from '../store/queue-rows.js';
 import type { RunState } from '../store/run-state-store.js';
 import { shiftClaiming } from './claiming-rows.js';
@@ -13,6 +12,8 @@ import { hasPlacement, ReadyReads, type ReadyStore } from './ready-reads.js';
 import { Reservation } from './reservation.js';
 import { TaskSender, type TaskSenderDeps } from './task-sender.js';
 import type { WorkerDirectory } from './worker-directory.js';
+import { ruleFor } from '../store/run-marks.js';
+import { type Demanding, readDemand } from '../store/demand.js';
 
 export interface DispatcherDeps extends TaskSenderDeps {
   follow: FollowCommits;
@@ -213,7 +214,7 @@ export class Dispatcher {
     // A new job may start before the jobs ahead only if any worker can run any of them, no limit applies, and a free slot
     // remains for each.
     const jobsAhead = group.readyCount + group.admitting + held;
-    const mayPass = !workers.selective && !group.gate.isLimited && job.policy.placement === undefined;
+    const mayPass = !workers.selective && !group.gate.isLimited && ruleFor(job.policy) === undefined;
     if (jobsAhead > 0 && !(mayPass && workers.haveMoreFree(jobsAhead))) return undefined;
     return this.#reserveSlot(group, workers, job, bytes);
   }
@@ -227,7 +228,7 @@ export class Dispatcher {
     if (differ || group.ready.aside.size > 0 || group.gate.isLimited || this.#groups.hasHalted(group.name))
       return false;
     if (group.readyCount === 0) return true;
-    return !selective && !some(group.ready.demands, (demand) => readDemand(demand).policy.placement !== undefined);
+    return !selective && !some(group.ready.demands, (demand) => ruleFor(readDemand(demand).policy) !== undefined);
   }
 
   #reserveSlot(

@@ -1,7 +1,7 @@
 import { type Clock, systemClock } from '../../../shared/time/clock.js';
 import { type LossRisk, riskOf } from '../queue/loss-risk.js';
 import type { Execution } from '../queue/owned-groups.js';
-import { type Demanding, type PlacementRule, readDemand } from '../store/placement-rule.js';
+import type { PlacementRule } from '../store/placement-rule.js';
 import type { ReadyRow } from '../store/queue-rows.js';
 import { chooseWorker, claimableWorkers, mayRun } from './choose-worker.js';
 import { nextReader } from './next-reader.js';
@@ -9,6 +9,8 @@ import { type EndStart, NodeUsage } from './node-usage.js';
 import { Separation } from './separation.js';
 import { TurnLengths } from './turn-lengths.js';
 import type { Worker } from './worker.js';
+import { ruleFor } from '../store/run-marks.js';
+import { type Demanding, readDemand } from '../store/demand.js';
 
 /** Maximum number of retries of a group whose last node is remembered. */
 const maxFailedNodes = 10_000;
@@ -90,10 +92,8 @@ export class GroupWorkers {
 
   /** Whether a worker with a free slot can start the job now. */
   canStart(job: Demanding, allows?: Allows): boolean {
-    const { placement } = job.policy;
-    return (
-      (placement === undefined ? this.#find(job.type, allows) : this.#choose(job.type, placement, allows)) !== undefined
-    );
+    const rule = ruleFor(job.policy);
+    return (rule === undefined ? this.#find(job.type, allows) : this.#choose(job.type, rule, allows)) !== undefined;
   }
 
   /**
@@ -125,7 +125,8 @@ export class GroupWorkers {
   }
 
   /** Returns the workers on which a job can start as soon as they have room for it. */
-  candidates({ type, policy: { placement } }: Demanding): readonly Worker[] {
+  candidates({ type, policy }: Demanding): readonly Worker[] {
+    const placement = ruleFor(policy);
     const able = this.#order.filter((worker) => worker.available && worker.runs(type, placement));
     return placement === undefined ? able : claimableWorkers(placement, able, this.usage);
   }
@@ -146,7 +147,8 @@ export class GroupWorkers {
   }
 
   /** Returns the workers that a job could claim and no earlier claim keeps from it. */
-  #unclaimed({ type, policy: { placement } }: Demanding): Worker[] {
+  #unclaimed({ type, policy }: Demanding): Worker[] {
+    const placement = ruleFor(policy);
     if (placement?.resources === undefined) return [];
     const { resources: needs } = placement;
     const able = this.#order.filter((worker) => worker.runs(type));
@@ -197,7 +199,8 @@ export class GroupWorkers {
     return { worker: taken.worker, end };
   }
 
-  #take({ type, policy: { placement } }: Demanding, allows?: Allows): Taken | undefined {
+  #take({ type, policy }: Demanding, allows?: Allows): Taken | undefined {
+    const placement = ruleFor(policy);
     if (placement === undefined) {
       const found = this.#find(type, allows);
       if (found === undefined) return undefined;
@@ -247,7 +250,8 @@ export class GroupWorkers {
   }
 
   /** Whether another worker gets a run if that of this attempt cannot read its payload. */
-  hasNextReader({ type, policy: { placement }, worker: { incarnation } }: Execution): boolean {
+  hasNextReader({ type, policy, worker: { incarnation } }: Execution): boolean {
+    const placement = ruleFor(policy);
     const fitting = this.#order.filter(
       (worker) => worker.available && worker.runs(type, placement) && mayRun(placement ?? {}, worker),
     );

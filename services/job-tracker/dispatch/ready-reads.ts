@@ -6,6 +6,7 @@ import type { QueueStore } from '../store/queue-store.js';
 import { justBefore } from '../store/ready-key.js';
 import { wantedDemands } from './claiming-rows.js';
 import type { GroupWorkers } from './group-workers.js';
+import { ruleFor } from '../store/run-marks.js';
 
 export type ReadyStore = Pick<QueueStore, 'readReady' | 'seekReady' | 'readDemands'>;
 
@@ -111,5 +112,5 @@ export class ReadyReads {
 }
 
 export function hasPlacement(row: ReadyRow | undefined): boolean {
-  return row?.policy.placement !== undefined;
+  return row !== undefined && ruleFor(row.policy) !== undefined;
 }

@@ -3,7 +3,6 @@ import type { Clock } from '../../../shared/time/clock.js';
 import { withoutMarks } from '../../../shared/workflow/replay-mark.js';
 import type { CommitPipeline } from '../queue/commit-pipeline.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
-import { keptEndingsTag } from '../store/only-waits.js';
 import type { RunState } from '../store/run-state-store.js';
 import type { WithStatus } from '../store/status-store.js';
 import { keptEndingFor } from './kept-ending.js';
@@ -13,6 +12,7 @@ import type { Worker } from './worker.js';
 import type { WorkerDirectory } from './worker-directory.js';
 import type { WorkerSession } from './worker-session.js';
 import { lateResultFor } from './late-result.js';
+import { markTags } from '../store/run-marks.js';
 
 export interface TaskSenderDeps {
   groups: OwnedGroups;
@@ -101,7 +101,7 @@ export class TaskSender {
   #send(worker: Worker, session: WorkerSession, execution: Execution, { job, state }: TaskContent): void {
     const { groups, directory } = this.#deps;
     // A worker without this tag would take a mark for a part of the checkpoint.
-    const hidesMarks = state !== undefined && !worker.tags.has(keptEndingsTag);
+    const hidesMarks = state !== undefined && !worker.tags.has(markTags.onlyWaits);
     const own = { job, state: hidesMarks ? { ...state, checkpoint: withoutMarks(state.checkpoint) } : state };
     const completing = this.#complete(execution, own);
     if (completing === undefined) return this.#write(session, execution, own);
@@ -125,7 +125,7 @@ export class TaskSender {
     // A later attempt may not add its parts again, so its task must say whether there are any.
     const partsRead = execution.attempt > 1 ? runParts.findParts(execution) : undefined;
     const stateRead = stateForTask(execution, job, state);
-    const endingRead = execution.policy.placement?.onlyWaits ? keptEndingFor(store, execution) : undefined;
+    const endingRead = execution.policy.marks?.onlyWaits ? keptEndingFor(store, execution) : undefined;
     const lateRead = lateResultFor(store, execution);
     if (!(partsRead ?? stateRead ?? endingRead ?? lateRead)) return undefined;
     return Promise.all([partsRead ?? true, stateRead ?? state, endingRead, lateRead]).then(

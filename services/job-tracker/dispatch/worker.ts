@@ -5,12 +5,12 @@ import { amountsOf } from '../../../shared/job/resources.js';
 import { isId, timeOfId } from '../../../shared/ids.js';
 import type { Timer } from '../../../shared/time/clock.js';
 import type { Execution } from '../queue/owned-groups.js';
-import { keptEndingsTag } from '../store/only-waits.js';
-import { chunksTag, type StoredRule } from '../store/placement-rule.js';
+import type { StoredRule } from '../store/placement-rule.js';
 import type { WorkerIdentity } from '../store/queue-rows.js';
 import { leaseMsOf } from './poll-incarnation.js';
 import { WorkerExecutions } from './worker-executions.js';
 import type { WorkerSession } from './worker-session.js';
+import { markTags } from '../store/run-marks.js';
 
 /** Maximum length of a worker's descriptive texts. */
 const maxNameLength = 256;
@@ -167,7 +167,7 @@ export class Worker {
 
   #offers({ types, tags, resources, kept_endings: obeysKeptEndings, journal_chunks: readsChunks }: Offer): void {
     this.types = new Set(types);
-    this.tags = new Set(tags.concat(obeysKeptEndings ? keptEndingsTag : [], readsChunks ? chunksTag : []));
+    this.tags = new Set(tags.concat(obeysKeptEndings ? markTags.onlyWaits : [], readsChunks ? markTags.hasChunks : []));
     this.offer = new Map(amountsOf(resources).map(([name, amount]) => [name, { amount, text: resources[name] ?? '' }]));
   }
 

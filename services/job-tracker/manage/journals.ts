@@ -1,6 +1,5 @@
 /* Serves the saves and reads of the journals of durable runs. */
 import { LtsError } from '../../../shared/errors/lts-error.js';
-import { chunksTag, ruleForChunks } from '../store/placement-rule.js';
 import { maxChunks } from '../../../shared/workflow/journal-chunks.js';
 import type { JournalAnswer } from '../../../shared/grpc/generated/lts/v1/JournalAnswer.js';
 import type { JournalSave__Output } from '../../../shared/grpc/generated/lts/v1/JournalSave.js';
@@ -13,6 +12,7 @@ import { findInstance } from '../status/find-instance.js';
 import { policyText } from '../store/common/policy-text.js';
 import type { JournalChange } from '../store/journal-store.js';
 import { type RunStateDeps, saveCheckpoint } from './run-state.js';
+import { markTags, withMarks } from '../store/run-marks.js';
 
 export type JournalDeps = RunStateDeps & { directory: Pick<WorkerDirectory, 'ofGroup'> };
 
@@ -27,7 +27,7 @@ export async function saveJournals(
   groupCheck(group, 'node_group');
   if (saves.length > maxSaves) refuse('saves', `${saves.length} entries long`, `send at most ${maxSaves}`);
   deps.ownership.require(group);
-  const olderWorkers = [...deps.directory.ofGroup(group).all].filter(({ tags }) => !tags.has(chunksTag));
+  const olderWorkers = [...deps.directory.ofGroup(group).all].filter(({ tags }) => !tags.has(markTags.hasChunks));
   const answer = async (save: JournalSave__Output): Promise<JournalAnswer> => {
     try {
       const type = deps.groups.executions.get(save.instance_id)?.type ?? '';
@@ -69,7 +69,7 @@ export function markRun(
   const execution = groups.executions.get(save.instance_id);
   if (execution?.nodeGroup !== group || execution.fence !== save.fencing_token)
     throw new LtsError('ATTEMPT_OVER', 'cannot save a journal: the attempt is not the current one of its run');
-  execution.policy = { ...execution.policy, placement: ruleForChunks(execution.policy.placement) };
+  execution.policy = withMarks(execution.policy, { hasChunks: true });
   return policyText(execution.policy);
 }
 

@@ -11,6 +11,7 @@ import { explainReady, holdingLimit } from '../status/explain/explain.js';
 import { stateOf } from '../status/nodes/node-list.js';
 import { splitPause, timedPauseEnd } from '../store/group-limits.js';
 import type { Finding, Problem } from './problem.js';
+import { ruleFor } from '../store/run-marks.js';
 
 /** Wait of the oldest ready run from which a group has a problem. */
 const stuckMs = 10_000;
@@ -51,7 +52,7 @@ function waitFindings(group: GroupQueue, workers: GroupWorkers, clock: Clock): F
   if (since === undefined || clock.now() - since <= stuckMs) return [];
   const [aside] = group.ready.aside.firstRows();
   const first = group.ready.first() ?? aside;
-  const causes = first && explainReady({ ...first, nodeGroup: name }, first.policy.placement, workers);
+  const causes = first && explainReady({ ...first, nodeGroup: name }, ruleFor(first.policy), workers);
   const { reason = '', message = '' } =
     causes?.[0] ?? holdingLimit(group, clock) ?? explainSeparation(aside, workers) ?? {};
   // The rate may have a start left at this moment.

@@ -1,7 +1,7 @@
-import { demandOf } from '../store/placement-rule.js';
 import type { ReadyRow } from '../store/queue-rows.js';
 import { compareReady } from '../store/ready-key.js';
 import { riskOf } from './loss-risk.js';
+import { demandOf } from '../store/demand.js';
 
 /** Maximum number of rows that a group sets aside. */
 const maxRows = 4_096;

@@ -1,8 +1,8 @@
 import { FurtherRows, type FurtherSizes } from './further-rows.js';
 import { RowsAside } from './ready-aside.js';
-import { demandOf } from '../store/placement-rule.js';
 import type { ReadyKey, ReadyRow } from '../store/queue-rows.js';
 import { compareReady, endOfOrder } from '../store/ready-key.js';
+import { demandOf } from '../store/demand.js';
 
 const never = (): boolean => false;
 

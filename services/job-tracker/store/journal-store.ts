@@ -4,8 +4,7 @@
  * A message wakes its run as a signal does, and gives it a state, if only an empty one. The save that journals a message drops
  * its value; its id stays, against duplicates.
  *
- * The first chunk sets a mark in the run's placement rule. Like that of `only-waits.ts`, it demands a tag that only a tracker
- * gives, here to the workers that set `journal_chunks`.
+ * The first chunk sets the mark `hasChunks`, so that only workers that set `journal_chunks` get the run.
  */
 import type { JournalChunk } from '../../../shared/workflow/journal-chunks.js';
 

@@ -40,12 +40,6 @@ export interface StoredRule {
   inner?: true;
   /** With `workflows`: it has a step in another group, at any depth. */
   elsewhere?: true;
-  /** Whether the attempts of the run only wait for its parts. See `only-waits.ts`. */
-  onlyWaits?: true;
-  /** With `onlyWaits`: the schedule of the run is deleted. */
-  isLastWait?: true;
-  /** Incarnations of the workers that could not read the payload. See `unread-payload.ts`. */
-  unreadBy?: readonly string[];
   maxPerNode?: number;
   /** Amounts that the job needs on its node. */
   resources?: Amounts;
@@ -58,6 +52,8 @@ export interface PlacementRule extends StoredRule {
   text: string;
   /** Whether a free worker with a runner for the job may have to leave it to others. */
   binds: boolean;
+  /** The mark of that name. Only `ruleFor` sets it. */
+  unreadBy?: readonly string[] | undefined;
 }
 
 /**
@@ -65,9 +61,6 @@ export interface PlacementRule extends StoredRule {
  * of the tracker are searched by their demands, and each key would be a demand of its own.
  */
 export const hashSlots = 1_024;
-
-/** Separates the type of a job from its rule in a demand. No type contains it. */
-export const ruleMark = '\u001f@';
 
 /**
  * Maximum number of parsed rules in memory. Usually there are few, unless many jobs name nodes or keys of their own.
@@ -90,56 +83,7 @@ export function ruleOf(text: string): PlacementRule {
   return rule;
 }
 
-/** The members of a job or a row from which its demand follows. */
-export interface Demanding {
-  type: string;
-  policy: { placement?: PlacementRule | undefined };
-}
-
-/** Returns what a job demands of a worker: a runner for its type, and perhaps certain nodes. */
-export function demandOf({ type, policy: { placement } }: Demanding): string {
-  if (placement?.binds !== true) return type;
-  // Equal demands share one string, because it is compared and hashed many times for each job.
-  let byType = demands.get(placement);
-  if (byType === undefined) demands.set(placement, (byType = new Map<string, string>()));
-  let demand = byType.get(type);
-  if (demand === undefined) byType.set(type, (demand = type + ruleMark + placement.text));
-  return demand;
-}
-
-const demands = new WeakMap<PlacementRule, Map<string, string>>();
-
-const read = new Map<string, Demanding>();
-
-/** Parses a demand. */
-export function readDemand(demand: string): Demanding {
-  const known = read.get(demand);
-  if (known !== undefined) return known;
-  const at = demand.indexOf(ruleMark);
-  const demanding =
-    at < 0
-      ? { type: demand, policy: {} }
-      : { type: demand.slice(0, at), policy: { placement: ruleOf(demand.slice(at + ruleMark.length)) } };
-  if (read.size >= maxParsedRules) read.clear();
-  read.set(demand, demanding);
-  return demanding;
-}
-
 /** Whether a job with this rule, or one of its steps, has a data period. */
 export function demandsPeriods(rule: PlacementRule | undefined): boolean {
   return rule?.text.includes('"lts.can:period"') === true;
-}
-
-/** The mark of a run whose journal has chunks. See `journal-store.ts`. */
-export const chunksTag: string = 'lts.can:journal-chunks';
-
-export function demandsChunks(placement: PlacementRule | undefined): boolean {
-  return placement?.tags?.includes(chunksTag) === true;
-}
-
-/** Returns the rule with the mark. Its tag comes first, because `withoutOnlyWaits` removes the last. */
-export function ruleForChunks(placement: PlacementRule | undefined): PlacementRule {
-  if (placement && demandsChunks(placement)) return placement;
-  const rule = JSON.parse(placement?.text ?? '{}') as StoredRule;
-  return ruleOf(JSON.stringify({ ...rule, tags: [chunksTag, ...(rule.tags ?? [])] }));
 }

@@ -2,6 +2,7 @@ import type { GroupLimits } from './group-limits.js';
 import type { RetryLaw } from '../../../shared/job/ends/retry-delay.js';
 import type { KeyLimits } from './key-store.js';
 import type { PlacementRule } from './placement-rule.js';
+import type { Marks } from './run-marks.js';
 
 /** Maximum size of a job that is read together with its ready row. */
 export const smallJobBytes = 4_096;
@@ -14,7 +15,7 @@ export interface ReadyKey {
   seq: number;
 }
 
-/** Limits a read to ready rows with one of these demands, up to a key. See `demandOf` in placement-rule.ts. */
+/** Limits a read to ready rows with one of these demands, up to a key. See demand.ts. */
 export interface ReadyChoice {
   demands: readonly string[];
   upTo: ReadyKey;
@@ -30,7 +31,7 @@ export interface ReadyDemands {
   more: boolean;
 }
 
-/** Settings of an instance that decide what happens after an attempt. Fixed at admission, except for `only-waits.ts`. */
+/** Settings of an instance that decide what happens after an attempt. Fixed at admission, except for `marks`. */
 export interface RunPolicy {
   maxRetryTimes: number;
   /** Timeout of an attempt in milliseconds. 0 means no limit. */
@@ -39,8 +40,10 @@ export interface RunPolicy {
   failOnLoss: boolean;
   /** Delays of retries. Undefined means a fixed delay of 30 s. */
   retry?: RetryLaw | undefined;
-  /** Placement rule. Undefined means that the next free worker runs it. */
+  /** The placement rule of its job. Choose a worker by `ruleFor`, which adds what the marks demand. */
   placement?: PlacementRule | undefined;
+  /** Undefined if the run has none. Change them with `withMarks`. */
+  marks?: Marks | undefined;
   /** Id of the run of which this is a part. */
   parent?: string | undefined;
   /** Whether the part is a step of a workflow. Parts that it adds are then its own. */

@@ -80,8 +80,8 @@ export interface QueueStore extends ScheduleReads {
    */
   readReady(nodeGroup: string, after: ReadyKey | undefined, limit: number, only?: ReadyChoice): Promise<ReadyRow[]>;
   /**
-   * Returns the key of the first ready row after a key that may have one of these types, without reading the rows in
-   * between. Rows that early releases have stored may have any type.
+   * Returns the key of the first ready row after a key that has one of these types, without reading the rows in
+   * between.
    */
   seekReady(nodeGroup: string, after: ReadyKey, types: readonly string[]): Promise<ReadyKey | undefined>;
   /**

@@ -13,6 +13,7 @@ import type { RunState } from './run-state-store.js';
 import type { ScheduleQueries } from './schedule-store.js';
 import type { QueuePlace } from '../../../shared/grpc/pages.js';
 import type { WaitsFor } from './waits-for.js';
+import type { Marks } from './run-marks.js';
 
 /** Reads for status calls. They run beside the commits on their own snapshot and never delay them. */
 export interface StatusStore extends JournalQueries, ScheduleQueries, KeyQueries {
@@ -181,10 +182,8 @@ export interface InstanceRow {
   blocked: boolean;
   /** The key of its policy. */
   limitKey?: string | undefined;
-  /** Whether its policy has the mark of `only-waits.ts`. */
-  onlyWaits?: true | undefined;
-  /** Whether the run has the mark of `journal-store.ts`. */
-  demandsChunks?: true | undefined;
+  /** The marks of its policy. */
+  marks?: Marks | undefined;
   /** Whether its policy passes unread messages on. */
   passesMessages?: true | undefined;
   /** Set if a waiting instance waits for something other than a time. `dueAt` is then its first due time. */

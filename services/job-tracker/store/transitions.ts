@@ -126,7 +126,7 @@ export interface NextAttempt {
   isHandOver?: true | undefined;
   /** With `isHandOver`: applies even if the schedule of the run is deleted. The store then forgets that it is. */
   outlivesSchedule?: true | undefined;
-  /** Replaces the policy of the run. It has the same key, and is not the default policy. */
+  /** Replaces the policy of the run. Only its marks may differ. */
   policy?: RunPolicy | undefined;
 }
 

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import Database from 'better-sqlite3';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { partitionOf } from '../../../shared/partition.js';
+import { ruleOf } from '../../../services/job-tracker/store/placement-rule.js';
 import type { QueueStore } from '../../../services/job-tracker/store/queue-store.js';
 import { copiedTables, notFilled, notRead } from '../../../services/job-tracker/store/copy/copied-tables.js';
 import { createSqliteStore } from '../../../services/job-tracker/store/sqlite/sqlite-store.js';
@@ -84,6 +85,7 @@ async function contentOf(store: QueueStore): Promise<unknown> {
       await store.status.listFeedback('clients', false, 100),
       await store.status.listFeedback('clients', true, 100),
     ],
+    demands: (await store.readDemands('group', undefined, 100)).demands.toSorted(),
     channels: await store.catalog.listEntries('channel'),
     groups: loaded.flatMap(({ groups }) => groups).toSorted((a, b) => (a.nodeGroup < b.nodeGroup ? -1 : 1)),
   };
@@ -111,13 +113,17 @@ it('the copy has schedules, waiting jobs, owed results, limits, ended jobs and t
   const cancelledSeq = await open.admitted(cancelled);
   await open.commit([promote(t0), start(cancelledSeq), finish(cancelledSeq, { next: { state: 'CANCELLED' } })]);
   await open.admitted({ taskId: 'later', nodeGroup: 'other', dueAt: t0 + 9_000, priority: 7 });
-  await open.admitted({ taskId: 'ready', type: 'mail' });
+  const placed = { ...defaultPolicy, placement: ruleOf('{"tags":["gpu"]}'), startWithinMs: 50 };
+  await open.admitted({ taskId: 'ready', type: 'mail', policy: { ...placed, marks: { hasChunks: true } } });
+  const erased = admit({ taskId: 'erased' });
+  await open.one(finish(await open.running(erased)));
+  await open.store.erase([erased.id]);
   const ignored = admit({ taskId: 'ready' });
   expect(await open.one(ignored)).toMatchObject({ result: 'duplicate' });
   const fires = await open.enrolled({ taskId: 'fires', ...owing });
   await open.made(fires, [fireRun(t0 + 1_000, { taskKey: '#fires#1700000001000' })]);
   await open.store.keepLastRuns(fires.sched, '[]');
-  await open.enrolled({ taskId: 'rests' });
+  const keyed = await open.enrolled({ taskId: 'rests', policy: { ...placed, limitKey: 'reports' } });
   await open.one(alter('suspend', { taskId: 'rests' }));
   const past = enroll({ taskId: 'past' });
   const ending = await open.enrolled(past);
@@ -155,6 +161,21 @@ it('the copy has schedules, waiting jobs, owed results, limits, ended jobs and t
   for (const known of [done, dead, { ...ignored }, past])
     expect(await target.one({ ...known, ...at } as typeof done)).toMatchObject({ result: 'again' });
   expect(await target.admitted({ taskId: 'new', ...at })).toBeGreaterThan(again);
+  // The columns that only PostgreSQL has are filled: a deadline, an erasure and the key of a schedule.
+  expect(await target.one(admit({ taskId: 'ready', createdAt: t0 + 51, ...at }))).toMatchObject({ result: 'replaced' });
+  await target.one({
+    kind: 'late',
+    ...at,
+    nodeGroup: 'group',
+    id: erased.id,
+    attempt: 1,
+    outcome: 'FAILED',
+    message: 'x',
+  });
+  expect(await target.store.status.listAttempts(erased.id)).toMatchObject([{ lateOutcome: 'FAILED', lateMessage: '' }]);
+  const runs = [fireRun(t0, { taskKey: `#rests#${t0}` })];
+  const triggered = await target.one(fire({ ...keyed, version: keyed.version + 1 }, { ...at, from: undefined, runs }));
+  expect(triggered.runs).toMatchObject([{ placement: 'heldByKey' }]);
   // A second copy has nothing to do. Trackers refuse the old store until it is adopted again.
   expect(await copy(dataDir, fixture)).toMatchObject({ code: 0 });
   await expect(connect().open()).rejects.toThrow(/was copied to .*; use that one with --store postgres/);

@@ -1,7 +1,11 @@
 import { expect, it } from 'vitest';
-import { demandOf, ruleOf, type StoredRule } from '../../../services/job-tracker/store/placement-rule.js';
+import { policyText } from '../../../services/job-tracker/store/common/policy-text.js';
+import { demandOf } from '../../../services/job-tracker/store/demand.js';
+import { ruleOf, type StoredRule } from '../../../services/job-tracker/store/placement-rule.js';
 import type { RunPolicy } from '../../../services/job-tracker/store/queue-rows.js';
 import { endOfOrder, keyOf, startOfOrder } from '../../../services/job-tracker/store/ready-key.js';
+import type { Admit } from '../../../services/job-tracker/store/transitions.js';
+import { newId } from '../../../shared/ids.js';
 import {
   admit,
   defaultPolicy,
@@ -15,6 +19,7 @@ import {
   t0,
   type StoreFixture,
 } from './fixture.js';
+import { saveJournal } from './journals.js';
 
 /** Searches for ready rows that some workers can run behind many rows that only others run. */
 export function demands(fixture: () => StoreFixture): void {
@@ -109,6 +114,8 @@ export function demands(fixture: () => StoreFixture): void {
       { retry: { law: 'LIST', delays: [1, 2], jitter: 0.25 } },
       ...rules.map((rule) => ({ placement: ruleOf(JSON.stringify(rule)) })),
       { maxLost: 9, placement: ruleOf('{"tags":["gpu"]}') },
+      { marks: { unreadBy: ['a'] } },
+      { marks: { onlyWaits: true }, placement: ruleOf('{"order":"FIRST"}') },
     ];
     await open.commit(
       policies.map((policy, priority) => ({ ...ofType('mail', priority), policy: { ...defaultPolicy, ...policy } })),
@@ -116,13 +123,40 @@ export function demands(fixture: () => StoreFixture): void {
     const rows = await open.store.readReady('group', undefined, 10);
     expect(rows.map(({ policy }) => policy)).toEqual(policies.map((policy) => ({ ...defaultPolicy, ...policy })));
     const demands = rows.map(demandOf);
-    expect(new Set(demands).size).toBe(5);
+    expect(new Set(demands).size).toBe(7);
     const found = await open.store.readDemands('group', undefined, 10);
     expect(found.demands.toSorted()).toEqual([...new Set(demands)].toSorted());
     for (const demand of demands) {
       const chosen = await open.store.readReady('group', undefined, 10, { demands: [demand], upTo: endOfOrder });
       expect(chosen).toEqual(rows.filter((row) => demandOf(row) === demand));
     }
+  });
+
+  it('finds a row by its present demand, whichever transition has set its policy', async () => {
+    const open = await opened();
+    const marked: RunPolicy = { ...defaultPolicy, marks: { hasChunks: true } };
+    const placed = (tag: string): RunPolicy => ({ ...defaultPolicy, placement: ruleOf(`{"tags":["${tag}"]}`) });
+    const running = (type: string, more: Partial<Admit> = {}) => open.running({ taskId: type, type, ...more });
+    const retryAs = (seq: number, policy: RunPolicy) =>
+      retry(seq, t0, { next: { dueAt: t0, retryTimes: 1, lostTimes: 0, policy } });
+    await open.one(retryAs(await running('marked'), marked));
+    await open.one(retryAs(await running('unmarked', { policy: marked }), defaultPolicy));
+    const [journalId, id, nextId] = [newId(), newId(), newId()];
+    const journal = await running('journal', { id: journalId });
+    await open.commit([saveJournal(journalId, 1, 'x', { policy: policyText(marked) }), retry(journal, t0)]);
+    const first = await running('successor', { id });
+    await open.admitted({ id: nextId, taskId: 'successor', type: 'successor' });
+    const pass = { kind: 'passMessages', partition: 0, nodeGroup: 'group', id, fence: 1, nextId } as const;
+    await open.commit([{ ...pass, policy: policyText(marked) }, finish(first)]);
+    await open.enrolled({ policy: placed('replaced') });
+    const schedule = await open.enrolled({ policy: placed('schedule'), replaceOnExist: true });
+    await open.made(schedule, [fireRun(t0), fireRun(t0 + 1, { policy: placed('run') })]);
+
+    const rows = await open.store.readReady('group', undefined, 10);
+    const policies = [marked, defaultPolicy, marked, marked, placed('schedule'), placed('run')];
+    expect(rows.map(({ policy }) => policy)).toEqual(policies);
+    const found = await open.store.readDemands('group', undefined, 10);
+    expect(found.demands.toSorted()).toEqual(rows.map(demandOf).toSorted());
   });
 
   it('sees every earlier commit, whatever is committed at the same time', async () => {

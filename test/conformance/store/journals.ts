@@ -1,5 +1,4 @@
 import { beforeEach, expect, it } from 'vitest';
-import { ruleForChunks } from '../../../services/job-tracker/store/placement-rule.js';
 import { policyText } from '../../../services/job-tracker/store/common/policy-text.js';
 import {
   type JournalChange,
@@ -48,7 +47,7 @@ export function journals(fixture: () => StoreFixture): void {
   passedMessages(fixture);
 
   it('stores chunks, receipts and the mark only with a new save of the current attempt that has no gap', async () => {
-    const policy = policyText({ ...defaultPolicy, placement: ruleForChunks(undefined) });
+    const policy = policyText({ ...defaultPolicy, marks: { hasChunks: true } });
     const change = { chunks: [chunk(1)], received, policy };
     await open.commit([message(id, 'a'), save(id, 2, 'first')]);
     const refused = [
@@ -64,7 +63,7 @@ export function journals(fixture: () => StoreFixture): void {
     });
     expect([await chunks(), await unread()]).toEqual([[chunk(1)], []]);
     expect(await open.store.status.findInstance({ id })).toMatchObject({
-      demandsChunks: true,
+      marks: { hasChunks: true },
       runState: { checkpoint: 'first' },
     });
   });

@@ -1,4 +1,3 @@
-import Database from 'better-sqlite3';
 import pg from 'pg';
 import { expect, it, onTestFinished } from 'vitest';
 import type { QueueStore } from '../../../services/job-tracker/store/queue-store.js';
@@ -7,7 +6,6 @@ import { seekReady } from '../../../services/job-tracker/store/postgres/reads/ow
 import { createPostgresStore } from '../../../services/job-tracker/store/postgres/postgres-store.js';
 import { startPostgres } from '../../kit/postgres.js';
 import { admit, OpenStore } from './fixture.js';
-import { SqliteFixture } from './sqlite/fixture.js';
 
 /** Stores a backlog and one job of another type behind it. Returns the arrival of that job. */
 async function mailBehind(store: QueueStore, thousands: number): Promise<number> {
@@ -17,16 +15,7 @@ async function mailBehind(store: QueueStore, thousands: number): Promise<number>
   return open.admitted({ type: 'mail' });
 }
 
-it('SQLite does not skip a ready job of a former release, whose type it has not noted', async () => {
-  const fixture = new SqliteFixture();
-  onTestFinished(() => fixture.destroy());
-  const store = fixture.connect();
-  const seq = await mailBehind(store, 1);
-  new Database(fixture.file).exec(`UPDATE ready SET job_type = '' WHERE seq = ${seq}`).close();
-  expect(await store.seekReady('group', startOfOrder, ['mail'])).toMatchObject({ seq });
-});
-
-it('PostgreSQL seeks a type with a few pages whatever its statistics say, and skips no job of a former release', async () => {
+it('PostgreSQL seeks a type with a few pages whatever its statistics say', async () => {
   const server = await startPostgres();
   const store = createPostgresStore({ url: server.url, cluster: 'test', partitions: 1 });
   const client = new pg.Client({ connectionString: server.url });
@@ -49,6 +38,5 @@ it('PostgreSQL seeks a type with a few pages whatever its statistics say, and sk
   expect(await pages()).toBeLessThan(40);
   await client.query('ANALYZE lts.live');
   expect(await pages()).toBeLessThan(40);
-  await client.query('UPDATE lts.live SET job_type = DEFAULT WHERE seq = $1', [seq]);
   expect(await store.seekReady('group', startOfOrder, ['mail'])).toMatchObject({ seq });
 });

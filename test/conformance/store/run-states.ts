@@ -1,6 +1,5 @@
 import { beforeEach, expect, it } from 'vitest';
 import { allKeys } from '../../../services/job-tracker/store/key-store.js';
-import { withOnlyWaits, withoutOnlyWaits } from '../../../services/job-tracker/store/only-waits.js';
 import { partIdOf } from '../../../shared/workflow/part-id.js';
 import type { InstanceRow, PartOutline } from '../../../services/job-tracker/store/status-store.js';
 import { partKey } from '../../../services/job-tracker/store/task-key.js';
@@ -259,15 +258,15 @@ export function runStates(fixture: () => StoreFixture): void {
 
   it('replaces the policy of a run together with the end of its attempt', async () => {
     const own = { ...defaultPolicy, failOnLoss: true };
-    const marked = withOnlyWaits(own);
+    const marked = { ...own, marks: { onlyWaits: true } } as const;
     const runs = [0, 1, 2].map((i) => fireRun(t0 + i, { start: { worker, fence: 1 } }));
     const [plain = -1, changed = -1, stale = -1] = await open.made(await open.enrolled(), runs);
     const next = { dueAt: t0, retryTimes: 0, lostTimes: 0, isHandOver: true, policy: marked } as const;
     const ends = [handOver(plain), handOver(changed, { next }), handOver(stale, { next, attempt: 2 }), handOver(stale)];
     const policies = (await open.commit(ends)).map((end) => (end as FinishOutcome).ready?.policy);
     expect(policies).toEqual([defaultPolicy, marked, undefined, defaultPolicy]);
-    expect(await row(runs[1]?.id)).toMatchObject({ onlyWaits: true });
-    const retried = { dueAt: later, retryTimes: 1, lostTimes: 0, policy: withoutOnlyWaits(marked) };
+    expect(await row(runs[1]?.id)).toMatchObject({ marks: { onlyWaits: true } });
+    const retried = { dueAt: later, retryTimes: 1, lostTimes: 0, policy: own };
     await open.commit([start(changed, { attempt: 2 }), retry(changed, later, { attempt: 2, next: retried })]);
     expect((await open.one(promote(later))).ready.map(({ policy }) => policy)).toEqual([own]);
   });

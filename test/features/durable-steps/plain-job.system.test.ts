@@ -11,6 +11,6 @@ it('a plain job runs no code for durable steps, replay or reruns', async () => {
   const files = stdout.split('\n');
   expect(files).toContain('services/task-tracker/run/run-job.js');
   expect(files).toContain('services/job-tracker/complete/settle-attempt.js');
-  const foreign = /\/(durable|parts|rerun)\/|journal|replay|batches|hook-mark|kept-ending|only-waits|polled-parts/;
+  const foreign = /\/(durable|parts|rerun)\/|journal|replay|batches|hook-mark|kept-ending|polled-parts/;
   expect(files.filter((file) => foreign.test(file))).toEqual([]);
 });

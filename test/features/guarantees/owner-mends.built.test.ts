@@ -129,7 +129,7 @@ describe('the owner mends', () => {
     ];
     await fixture.until(() => worker.has.has(second), 'the second runs');
     fixture.damage.exec(
-      "INSERT INTO ready SELECT group_id, 100, due_at, seq, attempts, retry_times, lost_times, '' FROM waiting; DELETE FROM waiting",
+      "INSERT INTO ready SELECT group_id, 100, due_at, seq, attempts, retry_times, lost_times, 'default', NULL FROM waiting; DELETE FROM waiting",
     );
     await fixture.until(() => worker.has.has(first), 'the first runs');
     expect(await fixture.repairs()).toMatchObject({ READY_COUNT: 1, WAITING_COUNT: 1 });

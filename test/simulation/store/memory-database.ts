@@ -3,7 +3,6 @@ import { runPhaseOf } from '../../../services/job-tracker/store/common/run-phase
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { runNamedIn } from '../../../shared/workflow/step-elsewhere.js';
 import { isChosen } from '../../../services/job-tracker/store/group-choice.js';
-import { demandOf } from '../../../services/job-tracker/store/placement-rule.js';
 import { CommitFailed } from '../../../services/job-tracker/store/commit-failed.js';
 import type {
   ExecutingRow,
@@ -56,6 +55,7 @@ import { MemoryCatalog } from './memory-catalog.js';
 import { MemoryUsers } from './memory-users.js';
 import { undoAhead } from './undo-ahead.js';
 import { keepMsOf } from './erase.js';
+import { demandOf } from '../../../services/job-tracker/store/demand.js';
 
 /** Assumed size of a row. */
 const rowBytes = 500;

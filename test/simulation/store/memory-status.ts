@@ -2,7 +2,7 @@ import { keptStateOf, unreadOf } from './run-states.js';
 import { page as pageOfRows } from '../../../services/job-tracker/store/page.js';
 import type { JournalChunk } from '../../../shared/workflow/journal-chunks.js';
 import { chunksPerPage, type MessageRow } from '../../../services/job-tracker/store/journal-store.js';
-import { demandsChunks, demandsPeriods } from '../../../services/job-tracker/store/placement-rule.js';
+import { demandsPeriods } from '../../../services/job-tracker/store/placement-rule.js';
 import { type BackoffCount, beginsBackoff } from '../../../services/job-tracker/store/common/backoff.js';
 import { isChosen } from '../../../services/job-tracker/store/group-choice.js';
 import { partIds } from '../../../shared/workflow/part-id.js';
@@ -472,8 +472,7 @@ function instanceRow(row: Row, job: Buffer | undefined): InstanceRow {
     ...(row.policy.step && { step: true }),
     ...(row.policy.passesMessages && { passesMessages: true }),
     ...(row.policy.erased && { erased: true }),
-    ...(row.policy.placement?.onlyWaits && { onlyWaits: true }),
-    ...(demandsChunks(row.policy.placement) && { demandsChunks: true }),
+    ...(row.policy.marks && { marks: row.policy.marks }),
     createdAt,
     ...dueOf(endedAt > 0 ? scheduledAt : dueAt, scheduledAt),
     ...namesOf(key, scheduledAt),

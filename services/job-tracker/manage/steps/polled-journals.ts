@@ -20,11 +20,11 @@ import {
   type PolledDeps,
 } from '../../complete/polled-attempts.js';
 import type { Execution } from '../../queue/owned-groups.js';
-import { chunksTag } from '../../store/placement-rule.js';
 import { checkItems } from './check-items.js';
 import { KeptJournal, type KeptJournalDeps, loadJournal } from './kept-journal.js';
 import { StepReports } from './step-reports.js';
 import { toDurableStep } from './step-views.js';
+import { markTags } from '../../store/run-marks.js';
 
 export type PolledJournalDeps = PolledDeps & KeptJournalDeps;
 
@@ -109,7 +109,7 @@ export class PolledJournals {
     const { directory } = this.#deps;
     const worker = directory.find(execution.worker);
     // After a takeover, the tags of a worker are unknown until it polls again.
-    if (worker !== undefined && worker.types.size > 0 && !worker.tags.has(chunksTag))
+    if (worker !== undefined && worker.types.size > 0 && !worker.tags.has(markTags.hasChunks))
       throw new LtsError(
         'INVALID_ARGUMENT',
         'set journal_chunks in TakeTasks; otherwise this worker would not get the run again once it has many steps',

@@ -1,5 +1,4 @@
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { ruleForChunks } from '../../store/placement-rule.js';
 import { chunkBytesOf } from '../../queue/stored-journal.js';
 import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import { builtInTypes } from '../../../../shared/job/built-in-jobs.js';
@@ -8,6 +7,7 @@ import { hasParts, partPages } from '../../queue/part-pages.js';
 import type { Inherited, RunPolicy } from '../../store/queue-rows.js';
 import type { RunState } from '../../store/run-state-store.js';
 import type { InstanceRow, WithStatus } from '../../store/status-store.js';
+import { withMarks } from '../../store/run-marks.js';
 
 type Repeating = Pick<Job__Output, 'repeats' | 'node_group' | 'rerun' | 'payload'> &
   Partial<Pick<Job__Output, 'root_run'>>;
@@ -40,14 +40,14 @@ export async function repeatedState(
  * Chunks and messages are copied in any case.
  */
 export async function stateLeftBy(
-  { id, runState, state, endedAt, type, demandsChunks }: InstanceRow,
+  { id, runState, state, endedAt, type, marks }: InstanceRow,
   losesCheckpoint: () => Promise<boolean>,
 ): Promise<RunState | undefined> {
   if (runState === undefined || endedAt === 0 || state === 'SUCCEEDED' || type === builtInTypes.wait) return undefined;
   if (type === builtInTypes.workflow)
     return Object.keys(runState.signals).length > 0 ? { ...runState, checkpoint: '' } : undefined;
   const checkpoint = runState.checkpoint === '' || (await losesCheckpoint()) ? '' : runState.checkpoint;
-  return { ...runState, checkpoint, earlier: { id, bytes: demandsChunks && chunkBytesOf({ id, runState }) } };
+  return { ...runState, checkpoint, earlier: { id, bytes: marks?.hasChunks && chunkBytesOf({ id, runState }) } };
 }
 
 /** Returns the policy of a rerun: with what it inherits, and with the mark of a journal that has chunks. */
@@ -56,7 +56,6 @@ export function policyOfRerun(
   state: RunState | undefined,
   inherited: Inherited | undefined,
 ): RunPolicy {
-  const marked =
-    state?.earlier?.bytes === undefined ? policy : { ...policy, placement: ruleForChunks(policy.placement) };
+  const marked = state?.earlier?.bytes === undefined ? policy : withMarks(policy, { hasChunks: true });
   return inherited ? { ...marked, inherited } : marked;
 }

@@ -10,8 +10,6 @@ import type { GroupWorkers } from '../../dispatch/group-workers.js';
 import type { WorkerDirectory } from '../../dispatch/worker-directory.js';
 import type { Ownership } from '../../lead/ownership.js';
 import type { OwnedGroups } from '../../queue/owned-groups.js';
-import { markedRule } from '../../store/only-waits.js';
-import { ruleForChunks, type PlacementRule } from '../../store/placement-rule.js';
 import type { QueueStore } from '../../store/queue-store.js';
 import type { ScheduleRow } from '../../store/schedule-store.js';
 import type { StoreHealth } from '../../store/store-health.js';
@@ -34,6 +32,7 @@ import {
   type Target,
 } from '../find-instance.js';
 import { mainKeyOf } from '../../store/key-store.js';
+import { ruleFor } from '../../store/run-marks.js';
 
 export interface ExplainDeps extends FindDeps {
   store: QueueStore;
@@ -147,7 +146,10 @@ export async function explainInstance(
   const causes = explain({
     instance,
     byKey: keyRow && explainKey(nodeGroup, keyRow, group?.keyLimits ?? {}, clock.now(), main),
-    placement: placementOfRun(instance),
+    placement: ruleFor({
+      placement: instance.job && placementOf(readGivenFields(instance.job)),
+      marks: instance.marks,
+    }),
     apart: explainSeparation(group?.ready.aside.find(instance.seq), workers),
     workers,
     limit,
@@ -167,10 +169,4 @@ export async function explainInstance(
     now: clock.now(),
   });
   return { instance_id: instance.id, state: `INSTANCE_STATE_${instance.state}`, causes };
-}
-
-function placementOfRun({ job, onlyWaits, demandsChunks }: InstanceRow): PlacementRule | undefined {
-  const given = job && placementOf(readGivenFields(job));
-  const rule = demandsChunks ? ruleForChunks(given) : given;
-  return onlyWaits ? markedRule(rule) : rule;
 }

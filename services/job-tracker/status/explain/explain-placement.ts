@@ -14,9 +14,9 @@ import {
 } from '../../dispatch/choose-worker.js';
 import type { GroupWorkers } from '../../dispatch/group-workers.js';
 import type { Worker } from '../../dispatch/worker.js';
-import { keptEndingsTag } from '../../store/only-waits.js';
-import { chunksTag, type PlacementRule, type StoredRule } from '../../store/placement-rule.js';
+import type { PlacementRule, StoredRule } from '../../store/placement-rule.js';
 import { explainResources, whichOfferLacks } from './explain-resources.js';
+import { isMarkTag, markTags } from '../../store/run-marks.js';
 
 /** Maximum nodes that an explanation names. */
 const maxListedNodes = 20;
@@ -96,7 +96,7 @@ function whichTagsLack(tags: readonly string[], workers: readonly Worker[]): str
   const none = 'no connected worker that may run the job';
   const lack = (some: readonly string[]): boolean =>
     !workers.some((worker) => some.every((tag) => worker.tags.has(tag)));
-  const given = tags.filter((tag) => !capabilityTags.includes(tag) && tag !== keptEndingsTag && tag !== chunksTag);
+  const given = tags.filter((tag) => !capabilityTags.includes(tag) && !isMarkTag(tag));
   const own = given.filter((tag) => secretOfTag(tag) === undefined);
   if (lack(own))
     return `${none} has ${own.length === 1 ? 'the tag' : 'all of the tags'} ${named(own)}; start one with --tags ${own.join(',')}`;
@@ -104,9 +104,9 @@ function whichTagsLack(tags: readonly string[], workers: readonly Worker[]): str
   if (lack(given))
     return `${none} has ${secrets.length === 1 ? `the secret ${named(secrets)}; add it` : `all of the secrets ${named(secrets)}; add them`} to the file of --secrets of a worker, and restart that`;
   const needed = tags.filter((tag) => capabilityTags.includes(tag));
-  if (tags.includes(chunksTag) && lack([...given, chunksTag]))
+  if (tags.includes(markTags.hasChunks) && lack([...given, markTags.hasChunks]))
     return `${none} can read its durable steps; start a worker whose library has them, or poll with journal_chunks`;
-  if (!lack([...given, ...needed]) && tags.includes(keptEndingsTag))
+  if (!lack([...given, ...needed]) && tags.includes(markTags.onlyWaits))
     return `the runner has returned and must not be called again, and ${none} can wait for its parts without it (kept_endings); start a worker of the library for Node.js or Python, 0.23.0 or newer`;
   const advice = workers.some(({ polls }) => polls)
     ? 'update the library of the workers, or poll with these tags if your code reads the fields'

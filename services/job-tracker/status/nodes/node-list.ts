@@ -1,10 +1,8 @@
 import { hostname } from 'node:os';
-import { chunksTag } from '../../store/placement-rule.js';
 import { capabilityTags } from '../../../../shared/job/job-tree.js';
 import { formatAmount } from '../../../../shared/job/resources.js';
 import type { DrainedNodes } from '../../lead/drained-nodes.js';
 import type { StoreClock } from '../../queue/store-clock.js';
-import { keptEndingsTag } from '../../store/only-waits.js';
 import type { Node } from '../../../../shared/grpc/generated/lts/v1/Node.js';
 import type { Clock } from '../../../../shared/time/clock.js';
 import type { Worker } from '../../dispatch/worker.js';
@@ -12,6 +10,7 @@ import type { WorkerDirectory } from '../../dispatch/worker-directory.js';
 import type { ClientMasters } from '../../masters/client-masters.js';
 import type { FeedbackDelivery } from '../../feedback/feedback-delivery.js';
 import { trackerHealth, type TrackerHealthDeps } from './tracker-health.js';
+import { isMarkTag } from '../../store/run-marks.js';
 
 /** The facts about a tracker. More are known about this one than about the others. */
 export type TrackerFacts = {
@@ -71,9 +70,7 @@ export function toNode(worker: Worker, directory: WorkerDirectory, clock: Clock)
     version: worker.info.version,
     pid: worker.info.pid,
     host: worker.info.host,
-    tags: [...worker.tags].filter(
-      (tag) => !capabilityTags.includes(tag) && tag !== keptEndingsTag && tag !== chunksTag,
-    ),
+    tags: [...worker.tags].filter((tag) => !capabilityTags.includes(tag) && !isMarkTag(tag)),
     resources: [...worker.offer].map(([name, { text }]) => ({
       name,
       offered: text,

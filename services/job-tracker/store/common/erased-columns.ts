@@ -17,7 +17,13 @@ export interface ContentColumns {
 /** Returns the new values. A checkpoint still shows that work was saved, and keeps its marks. */
 export function erasedColumns<Row extends ContentColumns>(row: Row): Row {
   const saved = withoutMarks(row.checkpoint ?? '');
-  const erased = { limitKey: undefined, placement: undefined, titled: undefined, erased: true } as const;
+  const erased = {
+    limitKey: undefined,
+    placement: undefined,
+    marks: undefined,
+    titled: undefined,
+    erased: true,
+  } as const;
   return {
     ...row,
     job: erasedJob(row.job),

@@ -1,5 +1,5 @@
 import { hasReplayMark, withoutMarks } from '../../../../shared/workflow/replay-mark.js';
-import { demandsChunks, demandsPeriods } from '../placement-rule.js';
+import { demandsPeriods } from '../placement-rule.js';
 import { endCauseOf } from '../../../../shared/job/ends/end-cause.js';
 import { outcomeOf } from './codes.js';
 import { hookMarkIn } from '../../../../shared/shards/hook-mark.js';
@@ -71,8 +71,7 @@ export function toInstanceRow(
   if (data.unseen && data.unseen !== '[]') row.unseenSignals = JSON.parse(data.unseen) as string[];
   if (data.signalTimes) row.signalTimes = JSON.parse(data.signalTimes) as Record<string, number>;
   if (policy.limitKey !== undefined) row.limitKey = policy.limitKey;
-  if (policy.placement?.onlyWaits) row.onlyWaits = true;
-  if (demandsChunks(policy.placement)) row.demandsChunks = true;
+  if (policy.marks !== undefined) row.marks = policy.marks;
   if (policy.placement && demandsPeriods(policy.placement)) row.mayHavePeriod = true;
   if (policy.passesMessages) row.passesMessages = true;
   if (data.inBackoff) row.inBackoff = true;

@@ -1,17 +1,12 @@
+/*
+ * The column `policy`: a JSON array of four numbers, the law of retries, and the further members. SQL only passes it on;
+ * a member that SQL needs is copied into a column of its own.
+ */
 import { ruleOf } from '../placement-rule.js';
 import type { RetryLaw } from '../../../../shared/job/ends/retry-delay.js';
 import type { RunPolicy } from '../queue-rows.js';
 
 const defaults: RunPolicy = Object.freeze({ maxRetryTimes: 0, timeoutMs: 0, maxLost: 3, failOnLoss: false });
-
-/**
- * End of a policy whose placement is a part of the job's demand. The text of the rule comes last, so that stores can
- * find the demands of jobs. See `demandOf`.
- */
-export const bindingEnd = '"]';
-
-/** Part of the policy of an erased run. postgres/functions/is_erased.sql has it too. */
-export const erasedMark = '{"erased":true}';
 
 /** The last policy with a text, which many jobs in a row may share. */
 let last = { policy: defaults, text: '' };
@@ -23,62 +18,21 @@ export function policyText(policy: RunPolicy): string {
 }
 
 function textOf(policy: RunPolicy): string {
-  const { placement, parent, step, rootTime, followers, titled, limitKey, startWithinMs, retry } = policy;
-  if (
-    placement === undefined &&
-    parent === undefined &&
-    rootTime === undefined &&
-    followers === undefined &&
-    titled === undefined &&
-    limitKey === undefined &&
-    startWithinMs === undefined &&
-    policy.maxDebounceMs === undefined &&
-    policy.inherited === undefined &&
-    policy.erased === undefined &&
-    policy.passesMessages === undefined &&
-    retry === undefined &&
-    policy.maxRetryTimes === 0 &&
-    policy.timeoutMs === 0 &&
-    policy.maxLost === 3 &&
-    !policy.failOnLoss
-  )
-    return '';
-  const head = [policy.maxRetryTimes, policy.timeoutMs, policy.maxLost, policy.failOnLoss ? 1 : 0];
-  const more: Further[] = [];
-  if (parent !== undefined) {
-    const { basePriority, hasItems, occurrence, waitNumber, origin } = policy;
-    more.push({ parent, step, basePriority, hasItems, occurrence, waitNumber, origin });
-  }
-  if (rootTime !== undefined) more.push({ rootTime });
-  if (followers !== undefined) more.push({ followers });
-  if (titled) more.push({ titled });
-  if (policy.erased) more.push({ erased: true });
-  if (policy.inherited !== undefined) more.push({ inherited: policy.inherited });
-  if (policy.passesMessages !== undefined) more.push({ passesMessages: policy.passesMessages });
-  // postgres/functions/keys/key_of.sql finds the key in this text.
-  if (limitKey !== undefined) more.push({ limitKey });
-  // postgres/functions/commit/admit_beside.sql finds this one in the text of a stored run.
-  if (startWithinMs !== undefined) more.push({ startWithinMs });
-  if (policy.maxDebounceMs !== undefined) more.push({ maxDebounceMs: policy.maxDebounceMs });
-  if (placement !== undefined) more.push(placement.binds ? placement.text : [placement.text]);
-  if (more.length > 0) return JSON.stringify([...head, retry ?? null, ...more]);
-  return JSON.stringify(retry === undefined ? head : [...head, retry]);
+  if (isDefault(policy)) return '';
+  const { maxRetryTimes, timeoutMs, maxLost, failOnLoss, retry, placement, ...members } = policy;
+  const head = [maxRetryTimes, timeoutMs, maxLost, failOnLoss ? 1 : 0];
+  const more: Further[] = Object.values(members).some((value) => value !== undefined) ? [members] : [];
+  if (placement !== undefined) more.push(placement.text);
+  return JSON.stringify(retry === undefined && more.length === 0 ? head : [...head, retry ?? null, ...more]);
 }
 
-/** Rare fields of a policy. A placement is its text, in a list if it does not bind. */
-type Further =
-  | Pick<RunPolicy, 'parent' | 'step' | 'basePriority' | 'hasItems' | 'occurrence' | 'waitNumber' | 'origin'>
-  | Pick<RunPolicy, 'inherited'>
-  | Pick<RunPolicy, 'passesMessages'>
-  | { rootTime: number }
-  | { followers: readonly string[] }
-  | { titled: true }
-  | { erased: true }
-  | { limitKey: string }
-  | { startWithinMs: number }
-  | { maxDebounceMs: number }
-  | string
-  | [string];
+function isDefault(policy: RunPolicy): boolean {
+  for (const name in policy) if (policy[name as keyof RunPolicy] !== defaults[name as keyof RunPolicy]) return false;
+  return true;
+}
+
+/** Some members of a policy, or the text of its placement. Releases before 0.26.0 put some such texts into a list. */
+type Further = Partial<RunPolicy> | string | [string];
 
 type StoredPolicy = [
   maxRetryTimes: number,

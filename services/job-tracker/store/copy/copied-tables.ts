@@ -1,11 +1,12 @@
 import { heldUntil } from '../schedule-store.js';
 import type { CopiedTable } from './copied-table.js';
 import { accessTables } from './access-tables.js';
-import { own } from '../postgres/function-sets.js';
 
 const ofGroup = 'JOIN node_group g ON g.group_id = i.group_id';
 /** PostgreSQL keeps the submission of a live schedule outside the table of instances. */
 const isLiveSchedule = 'i.answer >= 3 AND NOT EXISTS (SELECT 1 FROM ended e WHERE e.seq = i.seq)';
+/** The members of a policy that only the SQL of PostgreSQL reads. copy-store.ts defines the functions. */
+const policyColumns = 'limit_key_of(i.policy), demand_of(i.policy), start_within_of(i.policy)';
 
 const searchIndexTables = ['block', 'block_kind', 'block_task', 'block_worker', 'chapter_task', 'ended_late'];
 
@@ -32,6 +33,7 @@ export const notRead: Record<string, readonly string[]> = {
   'a store with running jobs or unfinished cancels is refused': ['executing', 'left_runs'],
   'it follows from other columns': [
     'ready.job_type',
+    'ready.demand',
     'schedule.part',
     'task.limit_key',
     'task.key_phase',
@@ -94,9 +96,11 @@ export const copiedTables: readonly CopiedTable[] = [
       ['task_id', 'text'],
       ['type', 'text'],
       ['policy', 'text'],
+      ['is_erased', 'int', 'is_erased <> 0'],
       ['job', 'bytea'],
     ],
-    select: `SELECT seq, created_at, due_at, uuid(id), group_id, priority, client_id, answer, uuid(related_id), task_id, type, policy, job
+    select: `SELECT seq, created_at, due_at, uuid(id), group_id, priority, client_id, answer, uuid(related_id), task_id, type, policy,
+        erased_of(policy), job
       FROM instance i WHERE NOT (${isLiveSchedule})`,
   },
   {
@@ -208,7 +212,9 @@ export const copiedTables: readonly CopiedTable[] = [
       ['assigned_at', 'bigint'],
       ['task_id', 'text'],
       ['job_type', 'text'],
-      ['limit_key', 'text', `${own}key_of(limit_key)`],
+      ['limit_key', 'text'],
+      ['demand', 'text'],
+      ['start_within', 'bigint'],
       ['is_asleep', 'int', 'nullif(is_asleep, 0) = 1'],
       ['has_unseen', 'int', 'nullif(has_unseen, 0) = 1'],
       ['last_save', 'bigint'],
@@ -223,7 +229,7 @@ export const copiedTables: readonly CopiedTable[] = [
     select: `SELECT i.seq, CASE WHEN i.seq = t.seq THEN t.due_at ELSE i.due_at END, uuid(i.id), part_of(g.name), i.group_id, i.priority, i.client_id,
         CASE WHEN i.seq <> t.seq THEN 0 WHEN r.seq IS NOT NULL THEN 2 ELSE 1 END,
         coalesce(r.attempts, w.attempts, 0), coalesce(r.retry_times, w.retry_times, 0), coalesce(r.lost_times, w.lost_times, 0),
-        a.worker_id, a.fence, a.assigned_at, i.task_id, i.type, i.policy, s.is_asleep, s.has_unseen, s.last_save, s.signals, s.checkpoint,
+        a.worker_id, a.fence, a.assigned_at, i.task_id, i.type, ${policyColumns}, s.is_asleep, s.has_unseen, s.last_save, s.signals, s.checkpoint,
         s.unseen, s.is_handed_over, s.due_by, s.signal_times, w.in_backoff
       FROM task t CROSS JOIN instance i ON i.seq IN (SELECT t.seq UNION ALL SELECT t.next_seq
         UNION ALL SELECT seq FROM task_line WHERE group_id = t.group_id AND task_id = t.task_id) ${ofGroup}
@@ -276,12 +282,15 @@ export const copiedTables: readonly CopiedTable[] = [
       ['task_id', 'text'],
       ['type', 'text'],
       ['policy', 'text'],
+      ['limit_key', 'text'],
+      ['demand', 'text'],
+      ['start_within', 'bigint'],
       ['plan', 'text'],
       ['job', 'bytea'],
       ['last_runs', 'text'],
     ],
     select: `SELECT s.sched, s.version, i.created_at, s.updated_at, uuid(i.id), uuid(i.related_id), part_of(g.name), s.group_id, i.priority, s.submit_id,
-        i.client_id IS NOT NULL, 2 - s.active, s.task_id, i.type, i.policy, s.plan, i.job, s.last_runs
+        i.client_id IS NOT NULL, 2 - s.active, s.task_id, i.type, i.policy, ${policyColumns}, s.plan, i.job, s.last_runs
       FROM schedule s JOIN instance i ON i.seq = s.seq ${ofGroup}`,
   },
   {

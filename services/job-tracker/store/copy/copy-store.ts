@@ -5,6 +5,8 @@ import { idFromBytes } from '../../../../shared/ids.js';
 import { partitionOf } from '../../../../shared/partition.js';
 import { counted } from '../../../../shared/text/counted.js';
 import type { Clock } from '../../../../shared/time/clock.js';
+import { policyOf } from '../common/policy-text.js';
+import { demandColumn } from '../demand.js';
 import type { Connection } from '../postgres/connections/connection.js';
 import { findProblems } from '../postgres/invariants.js';
 import { onConnection, openStore, type Wanted as WantedPostgres } from '../postgres/open.js';
@@ -170,6 +172,10 @@ async function copyTable(
 ): Promise<number> {
   db.function('uuid', { deterministic: true }, (id) => (id === null ? null : idFromBytes(id as Buffer)));
   db.function('part_of', { deterministic: true }, (group) => partitionOf(String(group), partitions));
+  db.function('erased_of', (text) => (policyOf(text as string | null).erased ? 1 : 0));
+  db.function('limit_key_of', (text) => policyOf(text as string | null).limitKey ?? null);
+  db.function('demand_of', (text) => demandColumn(policyOf(text as string | null)) ?? null);
+  db.function('start_within_of', (text) => policyOf(text as string | null).startWithinMs ?? null);
   const names = columns.map(([column]) => column).join(', ');
   const text = `INSERT INTO lts.${name} (${names}) OVERRIDING SYSTEM VALUE
     SELECT ${columns.map(([column, , stored]) => stored ?? column).join(', ')}

@@ -16,6 +16,8 @@ export const admitRow = {
   type: 'text',
   policy: 'text',
   limit_key: 'text',
+  demand: 'text',
+  start_within: 'bigint',
   max_debounce: 'bigint',
   priority: 'integer',
   due_at: 'bigint',
@@ -62,6 +64,7 @@ export const attemptEndRow = {
   is_hand_over: 'boolean',
   outlives_schedule: 'boolean',
   policy: 'text',
+  demand: 'text',
 } as const satisfies RowType;
 
 export const fireTimeRow = {
@@ -73,6 +76,7 @@ export const fireTimeRow = {
   worker_index: 'integer',
   job: 'bytea',
   policy: 'text',
+  demand: 'text',
   message: 'text',
 } as const satisfies RowType;
 
@@ -103,6 +107,9 @@ export const enrollingRow = {
   task_id: 'text',
   type: 'text',
   policy: 'text',
+  limit_key: 'text',
+  demand: 'text',
+  start_within: 'bigint',
   priority: 'integer',
   created_at: 'bigint',
   plan: 'text',

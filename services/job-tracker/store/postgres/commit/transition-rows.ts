@@ -1,7 +1,8 @@
 /** Turns each kind of transition into its row. `ord` is the position of the transition in its batch, from 1. */
 import { endCauseCode, leftCodes, outcomeCodes, stateCodes } from '../../common/codes.js';
-import { policyText } from '../../common/policy-text.js';
+import { policyOf, policyText } from '../../common/policy-text.js';
 import { runStateColumns } from '../../common/run-state-columns.js';
+import { demandColumn } from '../../demand.js';
 import type { RunState } from '../../run-state-store.js';
 import { type Enroll, type Fire, type FireRun, heldUntil, type PassedTime } from '../../schedule-store.js';
 import type { Admit, Finish, Reassign, Start, Transition } from '../../transitions.js';
@@ -27,6 +28,8 @@ export function admitRow(t: Admit, ord: number, names: BatchNames, jobOffset: nu
     type: t.type,
     policy: policyText(t.policy) || undefined,
     limit_key: t.policy.limitKey,
+    demand: demandColumn(t.policy),
+    start_within: t.policy.startWithinMs,
     max_debounce: t.policy.maxDebounceMs,
     priority: t.priority,
     due_at: t.dueAt,
@@ -77,7 +80,8 @@ export function endRow(t: Finish, ord: number): Row<typeof types.attemptEndRow> 
     lost_times: next?.lostTimes,
     is_hand_over: next?.isHandOver === true || next?.outlivesSchedule === true,
     outlives_schedule: next?.outlivesSchedule === true,
-    policy: (next?.policy && policyText(next.policy)) || undefined,
+    policy: next?.policy && policyText(next.policy),
+    demand: next?.policy && demandColumn(next.policy),
   };
 }
 
@@ -114,6 +118,7 @@ function runRow(run: FireRun, at: number, names: BatchNames): FireTimeRow {
     worker_index: start && names.worker(start.worker, at),
     job: run.job,
     policy: run.policy && policyText(run.policy),
+    demand: run.policy && demandColumn(run.policy),
     message: undefined,
   };
 }
@@ -128,6 +133,7 @@ function passedRow(time: PassedTime): FireTimeRow {
     worker_index: undefined,
     job: time.job,
     policy: undefined,
+    demand: undefined,
     message: time.message,
   };
 }
@@ -142,6 +148,9 @@ export function enrollRow(t: Enroll, ord: number, names: BatchNames): Row<typeof
     task_id: t.taskId,
     type: t.type,
     policy: policyText(t.policy) || undefined,
+    limit_key: t.policy.limitKey,
+    demand: demandColumn(t.policy),
+    start_within: t.policy.startWithinMs,
     priority: t.priority,
     created_at: t.createdAt,
     plan: t.plan,
@@ -165,7 +174,14 @@ export function otherRow(t: OtherTransition, ord: number, names: BatchNames): Ot
 /** A transition is its own `args`, but with stored codes for names, and with a text of users moved to `value`. */
 function argumentsOf(t: OtherTransition): Pick<OtherRow, 'args' | 'value'> {
   switch (t.kind) {
-    case 'save':
+    case 'save': {
+      const journal = t.journal && { ...t.journal, demand: demandColumn(policyOf(t.journal.policy ?? null)) };
+      return { args: { ...t, journal, value: undefined }, value: t.value };
+    }
+    case 'passMessages': {
+      const policy = policyOf(t.policy ?? null);
+      return { args: { ...t, demand: demandColumn(policy), startWithinMs: policy.startWithinMs }, value: undefined };
+    }
     case 'signal':
     case 'message':
       return { args: { ...t, value: undefined }, value: t.value };

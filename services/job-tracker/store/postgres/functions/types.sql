@@ -13,6 +13,8 @@ CREATE TYPE own.admit AS (
   type text,
   policy text,
   limit_key text,
+  demand text,
+  start_within bigint,
   max_debounce bigint,
   priority integer,
   due_at bigint,
@@ -59,7 +61,8 @@ CREATE TYPE own.attempt_end AS (
   lost_times bigint,
   is_hand_over boolean,
   outlives_schedule boolean,
-  policy text -- NULL keeps the old one
+  policy text, -- NULL keeps the old one, and its demand
+  demand text
 );
 
 -- A run of a fire, or a time that does not run.
@@ -70,8 +73,9 @@ CREATE TYPE own.fire_time AS (
   state smallint,
   fence bigint,
   worker_index integer,
-  job bytea, -- NULL: that of the schedule, as for the policy
+  job bytea, -- NULL: that of the schedule, as for the policy with its demand
   policy text,
+  demand text,
   message text
 );
 
@@ -102,6 +106,9 @@ CREATE TYPE own.enrolling AS (
   task_id text,
   type text,
   policy text,
+  limit_key text,
+  demand text,
+  start_within bigint,
   priority integer,
   created_at bigint,
   plan text,

@@ -50,3 +50,46 @@ CREATE INDEX live_next ON lts.live (group_id, task_id) WHERE state = 0;
 
 -- Failure handlers were stored with `undoes: false` if they stated nothing.
 UPDATE lts.catalog SET body = replace(body, ',"undoes":false', '') WHERE kind = 'handler';
+
+-- The members of a policy that SQL reads get columns. `demand` is what a job needs of a worker besides a runner for its type;
+-- see demand.ts. `start_within` is in milliseconds.
+ALTER TABLE lts.instance ADD COLUMN is_erased boolean NOT NULL DEFAULT false;
+ALTER TABLE lts.live ADD COLUMN demand text, ADD COLUMN start_within bigint;
+ALTER TABLE lts.schedule ADD COLUMN limit_key text, ADD COLUMN demand text, ADD COLUMN start_within bigint;
+
+-- A placement that restricts the workers was the last element of its policy. It is cut out as text, because the functions for
+-- JSON refuse a whole policy if any name in it has the character NUL.
+CREATE FUNCTION lts.quoted_rule(policy text) RETURNS text LANGUAGE sql IMMUTABLE AS
+$$ SELECT CASE WHEN right(policy, 2) = '"]' THEN '"{' || split_part(left(policy, -1), ',"{', -1) END $$;
+CREATE FUNCTION lts.start_within(policy text) RETURNS bigint LANGUAGE sql IMMUTABLE AS
+$$ SELECT nullif(split_part(split_part(policy, '{"startWithinMs":', 2), '}', 1), '')::numeric::bigint $$;
+
+UPDATE lts.instance SET is_erased = true WHERE strpos(policy, '{"erased":true}') > 0;
+UPDATE lts.schedule SET limit_key = nullif(split_part(split_part(policy, '{"limitKey":"', 2), '"', 1), ''),
+  demand = lts.quoted_rule(policy)::json #>> '{}', start_within = lts.start_within(policy)
+  WHERE policy IS NOT NULL;
+UPDATE lts.live l SET job_type = i.type, demand = lts.quoted_rule(i.policy)::json #>> '{}', start_within = lts.start_within(i.policy)
+  FROM lts.instance i WHERE i.id = l.id AND (l.job_type = '' OR right(i.policy, 2) = '"]' OR lts.start_within(i.policy) IS NOT NULL);
+
+-- That placement also held the marks of the run. They move to the member `marks`. Of ended runs, only the mark of chunks is read.
+WITH old AS MATERIALIZED (
+  SELECT id, left(policy, -1 - length(quoted)) AS head, (quoted::json #>> '{}')::json AS rule
+  FROM lts.instance, lts.quoted_rule(policy) quoted
+  WHERE id IN (SELECT id FROM lts.live WHERE demand ~ '"(onlyWaits|unreadBy)":|"lts\.can:journal-chunks"' UNION SELECT id FROM lts.chunk)
+    AND quoted IS NOT NULL
+), new AS MATERIALIZED (
+  SELECT id, head,
+    '{' || nullif(concat_ws(',', '"onlyWaits":' || (rule ->> 'onlyWaits'), '"isLastWait":' || (rule ->> 'isLastWait'), '"unreadBy":' || (rule ->> 'unreadBy'),
+      CASE WHEN 'lts.can:journal-chunks' IN (SELECT json_array_elements_text(rule -> 'tags')) THEN '"hasChunks":true' END), '') || '}' AS marks,
+    (SELECT '{' || string_agg(format('"%s":%s', name, kept), ',' ORDER BY place) || '}'
+      FROM json_each(rule) WITH ORDINALITY AS member (name, content, place),
+        LATERAL (SELECT CASE WHEN name <> 'tags' THEN content ELSE array_to_json(ARRAY(
+          SELECT tag FROM json_array_elements_text(content) tag WHERE tag NOT IN ('lts.can:kept-endings', 'lts.can:journal-chunks'))) END::text AS kept) k
+      WHERE name NOT IN ('onlyWaits', 'isLastWait', 'unreadBy') AND kept <> '[]') AS rule
+  FROM old
+), policies AS (
+  UPDATE lts.instance i SET policy = n.head || coalesce(to_json(n.rule)::text || ',', '') || '{"marks":' || n.marks || '}]'
+  FROM new n WHERE i.id = n.id AND n.marks IS NOT NULL
+)
+UPDATE lts.live l SET demand = coalesce(n.rule, '') || chr(31) || n.marks FROM new n WHERE l.id = n.id AND n.marks IS NOT NULL;
+DROP FUNCTION lts.quoted_rule, lts.start_within;

@@ -13,7 +13,7 @@ import { startOfOrder } from '../../ready-key.js';
 import { taskIdOf } from '../../task-key.js';
 import { policyOf } from '../../common/policy-text.js';
 import { arrayText, numbersText } from '../commit/array-text.js';
-import { demandSql } from './demand-sql.js';
+import { demandSql } from '../../demand.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
 import { PgFailure } from '../pg-errors.js';
 import { loadSchedules } from './schedule-reads.js';
@@ -106,7 +106,7 @@ export async function seekReady(
   { priority, dueAt, seq }: ReadyKey,
   types: readonly string[],
 ): Promise<ReadyKey | undefined> {
-  const { rows } = await query<ReadyKey>(seekText, [nodeGroup, priority, dueAt, seq, arrayText(['', ...types])]);
+  const { rows } = await query<ReadyKey>(seekText, [nodeGroup, priority, dueAt, seq, arrayText(types)]);
   return rows[0];
 }
 

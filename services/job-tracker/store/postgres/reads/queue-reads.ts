@@ -3,7 +3,7 @@ import type { ReadyDemands, ReadyKey } from '../../queue-rows.js';
 import { startOfOrder } from '../../ready-key.js';
 import { levelOf } from '../../common/codes.js';
 import { page } from '../../page.js';
-import { demandSql } from './demand-sql.js';
+import { demandSql } from '../../demand.js';
 import type { RunStatement } from '../connections/ordered-calls.js';
 import { byteLimited } from './page-bytes.js';
 import { sqlCodes } from '../sql-codes.js';
@@ -33,24 +33,13 @@ SELECT p.priority, r.due_at AS "dueAt", r.seq
 FROM p, LATERAL (SELECT due_at, seq ${readyOfGroup} AND priority = p.priority ORDER BY due_at, seq LIMIT 1) r
 ORDER BY r.due_at, r.seq LIMIT 1`;
 
-/**
- * A lookup of each job would cost most of the time. The jobs of a backlog are neighbours, and mostly all arrivals
- * between the first and the last one have one demand, which then holds for all of them.
- */
 const demandsSelect = `WITH l AS MATERIALIZED (
-  SELECT id, priority, due_at, seq, group_id FROM lts.live
+  SELECT ${demandSql} AS demand, priority, due_at, seq FROM lts.live
   WHERE state = ${sqlCodes.READY} AND group_id = (SELECT group_id FROM lts.node_group WHERE name = $1) AND (priority, due_at, seq) > ($2, $3, $4)
   ORDER BY priority, due_at, seq LIMIT $5
-), s AS MATERIALIZED (
-  SELECT count(*) AS rows, min(group_id) AS group_id, min(seq) AS first, CASE WHEN max(seq) - min(seq) < 2 * $5 THEN max(seq) END AS last FROM l
-), near AS MATERIALIZED (
-  SELECT ARRAY(SELECT DISTINCT ${demandSql} FROM lts.instance i
-    WHERE seq >= (SELECT first FROM s) AND seq <= (SELECT last FROM s) AND group_id = (SELECT group_id FROM s)) AS demands
 )
-SELECT CASE WHEN cardinality(near.demands) = 1 THEN near.demands
-    ELSE ARRAY(SELECT DISTINCT ${demandSql} FROM l, LATERAL (SELECT type, policy FROM lts.instance WHERE id = l.id OFFSET 0) i) END AS demands,
-  s.rows = $5 AS more, e.priority, e.due_at AS "dueAt", e.seq
-FROM near, s, (SELECT priority, due_at, seq FROM l ORDER BY priority DESC, due_at DESC, seq DESC LIMIT 1) e`;
+SELECT ARRAY(SELECT DISTINCT demand FROM l) AS demands, (SELECT count(*) FROM l) = $5 AS more, priority, due_at AS "dueAt", seq
+FROM l ORDER BY priority DESC, due_at DESC, seq DESC LIMIT 1`;
 
 /** Reads log lines, queue positions, and the types that ready rows need. */
 export class QueueReads {

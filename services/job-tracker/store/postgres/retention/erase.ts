@@ -15,7 +15,7 @@ const eraseSql = `WITH feedback AS (DELETE FROM lts.feedback WHERE id = ANY ($1:
   attempt AS (UPDATE lts.attempt SET message = '', late_message = NULL WHERE id = ANY ($1)),
   ended AS (UPDATE lts.ended e SET message = '', late_message = NULL, signals = NULL, unseen = NULL, checkpoint = n.checkpoint
     FROM n WHERE e.id = ANY ($1) AND e.id = n.id)
-  UPDATE lts.instance i SET job = decode(n.job, 'base64'), policy = n.policy FROM n WHERE i.id = ANY ($1) AND i.id = n.id`;
+  UPDATE lts.instance i SET job = decode(n.job, 'base64'), policy = n.policy, is_erased = true FROM n WHERE i.id = ANY ($1) AND i.id = n.id`;
 
 export async function erase(run: RunStatement, ids: readonly string[]): Promise<void> {
   for (let from = 0; from < ids.length; from += erasedPerStep) {

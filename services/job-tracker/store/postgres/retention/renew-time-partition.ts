@@ -57,7 +57,7 @@ export async function renewTimePartition(
     }
     // A run may have been erased since it was copied.
     await run(
-      `UPDATE lts.instance_${name}_new n SET job = i.job, policy = i.policy FROM lts.instance_${name} i
+      `UPDATE lts.instance_${name}_new n SET job = i.job, policy = i.policy, is_erased = i.is_erased FROM lts.instance_${name} i
       WHERE i.id = ANY ($1::uuid[]) AND n.id = i.id AND n.policy IS DISTINCT FROM i.policy`,
       ids,
     );

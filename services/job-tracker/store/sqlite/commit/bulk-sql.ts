@@ -38,9 +38,9 @@ export function prepareBulkSql(db: Database): BulkSql {
     ),
     addExecuting: many('(?, 1, ?, ?, ?, 0, 0, 0)', (rows) => `INSERT OR IGNORE INTO ${executing} VALUES ${rows}`),
     addReady: many(
-      '(?, ?, ?, ?, 0, 0, 0, ?)',
+      '(?, ?, ?, ?, 0, 0, 0, ?, ?)',
       (rows) =>
-        `INSERT OR IGNORE INTO ready (group_id, priority, due_at, seq, attempts, retry_times, lost_times, job_type) VALUES ${rows}`,
+        `INSERT OR IGNORE INTO ready (group_id, priority, due_at, seq, attempts, retry_times, lost_times, job_type, demand) VALUES ${rows}`,
     ),
     addWaiting: many(
       '(?, ?, ?, ?, 0, 0, 0)',

@@ -11,6 +11,7 @@ import { scheduleOf } from './live-schedules.js';
 import { stateAtStart } from './run-states.js';
 import { oweResult } from './run-transitions.js';
 import { dueIn, factsOf, indexInKey, noteKey, queueOf, type WriterState } from './writer-state.js';
+import { demandColumn } from '../../demand.js';
 
 /*
  * Applies admits, starts or ends that follow each other with one statement per table, because a call into SQLite costs
@@ -71,7 +72,7 @@ function admitAll(w: WriterState, admits: readonly Admit[]): Outcome[] | undefin
     const queue = queueOf(facts, t.createdAt);
     const start = queue !== 'waiting' && keyStarts.allows(t, facts) ? t.start : undefined;
     if (start !== undefined) executing.push(seq, start.fence, w.names.worker(start.worker, t.createdAt), t.createdAt);
-    else if (queue === 'ready') ready.push(groupId, priority, dueAt, seq, t.type);
+    else if (queue === 'ready') ready.push(groupId, priority, dueAt, seq, t.type, demandColumn(t.policy) ?? null);
     else waiting.push(t.partition, dueIn(queue, facts), seq, groupId);
     outcomes.push({ kind: 'admit', result: 'accepted', seq, placement: start === undefined ? queue : 'started' });
   }

@@ -15,7 +15,7 @@ import type {
 } from '../../transitions.js';
 import { isManual, isRunKey, storedTaskOf } from '../../task-key.js';
 import { endCauseCode, outcomeCodes, stateCodes } from '../../common/codes.js';
-import { policyText } from '../../common/policy-text.js';
+import { policyOf, policyText } from '../../common/policy-text.js';
 import { recordEnd } from './ended-row.js';
 import type { Facts } from './facts-cache.js';
 import { holdKey, holdKeyForParts } from './key-holds.js';
@@ -153,7 +153,7 @@ function runAgain(w: WriterState, t: Finish, facts: Facts, next: NextAttempt): F
       ...(w.schedules.isLastAttempt.get(t.seq, t.attempt) === 1 ? { scheduleStopped: true } : {}),
     };
   w.sql.removeExecuting.run(t.seq);
-  if (next.policy !== undefined) w.sql.setPolicy.run(policyText(next.policy), t.seq);
+  if (next.policy !== undefined) w.sql.setPolicy.run(policyText(next.policy) || null, t.seq);
   const task = w.sql.task.get(facts.groupId, facts.taskId);
   if (task?.seq !== t.seq) throw new Error(`instance ${t.seq} executes but is not current of its task`);
   const wantedAt = outcome === 'SLEEPS' && fallAsleep(w, t.seq) ? t.at : next.dueAt;
@@ -201,7 +201,8 @@ export function late(w: WriterState, t: Late): LateOutcome {
   const groupId = found && factsOf(w, found.seq, t.partition)?.groupId;
   if (found === undefined || groupId === undefined || groupId !== w.names.knownGroup(t.nodeGroup))
     return { kind: 'late', known: false };
-  const record = { outcome: outcomeCodes[t.outcome], message: t.message, seq: found.seq, attempt: t.attempt };
+  const message = policyOf(w.sql.policyOf.get(found.seq) ?? null).erased ? '' : t.message;
+  const record = { outcome: outcomeCodes[t.outcome], message, seq: found.seq, attempt: t.attempt };
   const kept = w.sql.lateOnAttempt.run(record).changes + w.sql.lateOnEnd.run(record).changes;
   return { kind: 'late', known: kept > 0 || w.sql.knowsAttempt.get({ seq: found.seq, attempt: t.attempt }) === 1 };
 }

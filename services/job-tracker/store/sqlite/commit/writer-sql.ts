@@ -2,9 +2,8 @@ import type { Database, Statement } from 'better-sqlite3';
 import { heldUntil } from '../../schedule-store.js';
 import { smallJobBytes } from '../../queue-rows.js';
 import { limitColumnNames } from '../../common/group-limit-columns.js';
-import { erasedMark } from '../../common/policy-text.js';
-
-const lateMessage = `(SELECT iif(instr(policy, '${erasedMark}'), '', @message) FROM instance WHERE seq = @seq)`;
+import { policyOf } from '../../common/policy-text.js';
+import { demandColumn } from '../../demand.js';
 
 /** Finds the ready row of an instance by its key: group, priority, due time, seq. */
 const readyKey = 'group_id = ? AND priority = ? AND due_at = ? AND seq = ?';
@@ -12,6 +11,7 @@ const readyKey = 'group_id = ? AND priority = ? AND due_at = ? AND seq = ?';
 /** The statements of transitions, prepared once per connection. Values are positional, in the order of the text. */
 export function prepareWriterSql(db: Database): WriterSql {
   const run = (text: string): Statement<unknown[]> => db.prepare(text);
+  db.function('demand_of', (policy) => demandColumn(policyOf(policy as string)) ?? null);
   return {
     begin: run('BEGIN IMMEDIATE'),
     commit: run('COMMIT'),
@@ -69,8 +69,8 @@ export function prepareWriterSql(db: Database): WriterSql {
     endTask: run('DELETE FROM task WHERE group_id = ? AND task_id = ? AND next_seq IS NULL'),
 
     addReady: run(
-      `INSERT OR FAIL INTO ready (group_id, priority, due_at, seq, attempts, retry_times, lost_times, job_type)
-       SELECT v.*, (SELECT type FROM instance WHERE seq = v.seq) FROM (SELECT ?, ?, ?, ? AS seq, ?, ?, ?) v`,
+      `INSERT OR FAIL INTO ready (group_id, priority, due_at, seq, attempts, retry_times, lost_times, job_type, demand)
+       SELECT v.*, type, iif(policy IS NULL, NULL, demand_of(policy)) FROM (SELECT ?, ?, ?, ? AS seq, ?, ?, ?) v LEFT JOIN instance USING (seq)`,
     ),
     removeReady: run(`DELETE FROM ready WHERE ${readyKey}`),
     readyCounts: db.prepare<[number, number, number, number], Counts>(
@@ -129,11 +129,11 @@ export function prepareWriterSql(db: Database): WriterSql {
     setLimits: run(`UPDATE node_group SET ${Object.values(limitColumnNames).join(' = ?, ')} = ? WHERE group_id = ?`),
 
     lateOnAttempt: run(
-      `UPDATE attempt SET late_outcome = @outcome, late_message = ${lateMessage}
+      `UPDATE attempt SET late_outcome = @outcome, late_message = @message
        WHERE seq = @seq AND attempt = @attempt AND late_outcome IS NULL AND outcome <> @outcome`,
     ),
     lateOnEnd: run(
-      `UPDATE ended SET late_outcome = @outcome, late_message = ${lateMessage}
+      `UPDATE ended SET late_outcome = @outcome, late_message = @message
        WHERE seq = @seq AND attempts = @attempt AND worker_id IS NOT NULL AND late_outcome IS NULL AND outcome <> @outcome`,
     ),
     knowsAttempt: db

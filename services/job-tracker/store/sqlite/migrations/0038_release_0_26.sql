@@ -33,3 +33,30 @@ CREATE TABLE task_line (
 
 -- Failure handlers were stored with `undoes: false` if they stated nothing.
 UPDATE catalog SET body = replace(body, ',"undoes":false', '') WHERE kind = 'handler';
+
+-- What a ready job needs of a worker besides a runner for job_type; see demand.ts. NULL: nothing.
+ALTER TABLE ready ADD COLUMN demand TEXT;
+UPDATE ready SET job_type = (SELECT type FROM instance WHERE seq = ready.seq) WHERE job_type = '';
+
+-- A placement that restricts the workers was the last element of its policy, and held the marks of the run. They move to
+-- the member `marks`. Of ended runs, only the mark of chunks is read.
+CREATE TEMP TABLE placed AS
+  WITH old AS (
+    SELECT seq, policy ->> '$[#-1]' AS rule FROM instance
+    WHERE seq IN (SELECT seq FROM task UNION ALL SELECT next_seq FROM task UNION ALL SELECT seq FROM chunk) AND policy LIKE '%"]'
+  )
+  SELECT seq, rule, nullif(json_patch('{}', json_object(
+    'onlyWaits', rule -> 'onlyWaits', 'isLastWait', rule -> 'isLastWait', 'unreadBy', rule -> 'unreadBy',
+    'hasChunks', json((SELECT 'true' FROM json_each(rule, '$.tags') WHERE value = 'lts.can:journal-chunks'))
+  )), '{}') AS marks FROM old;
+UPDATE placed SET rule = nullif(json_patch(rule, json_object(
+  'onlyWaits', NULL, 'isLastWait', NULL, 'unreadBy', NULL, 'notNodes', json(nullif(rule -> 'notNodes', '[]')),
+  'tags', json((SELECT nullif(json_group_array(value), '[]') FROM json_each(rule, '$.tags')
+    WHERE value NOT IN ('lts.can:kept-endings', 'lts.can:journal-chunks')))
+)), '{}') WHERE marks IS NOT NULL;
+CREATE UNIQUE INDEX temp.placed_seq ON placed (seq);
+UPDATE instance SET policy = json_insert(
+  iif(p.rule IS NULL, json_remove(policy, '$[#-1]'), json_set(policy, '$[#-1]', p.rule)), '$[#]', json_object('marks', json(p.marks)))
+  FROM placed p WHERE instance.seq = p.seq AND p.marks IS NOT NULL;
+UPDATE ready SET demand = coalesce(p.rule, '') || coalesce(char(31) || p.marks, '') FROM placed p WHERE ready.seq = p.seq;
+DROP TABLE placed;

@@ -14,7 +14,7 @@ import { taskIdOf } from '../../task-key.js';
 import { keyLimitsOf } from '../../common/key-limit-columns.js';
 import { allKeys, heldByKeyUntil } from '../../key-store.js';
 import { policyOf } from '../../common/policy-text.js';
-import { demandSql } from './demand-sql.js';
+import { demandSql } from '../../demand.js';
 import { OwnerScheduleReads } from './owner-schedule-reads.js';
 import type { WriterState } from '../commit/writer-state.js';
 import { type LimitColumns, limitColumns, limitsOf } from '../../common/group-limit-columns.js';
@@ -159,9 +159,7 @@ export class OwnerReads {
   seekReady(nodeGroup: string, after: ReadyKey, types: readonly string[]): ReadyKey | undefined {
     const groupId = this.#w.names.knownGroup(nodeGroup);
     if (groupId === undefined) return undefined;
-    const firsts = ['', ...types].flatMap((type) =>
-      this.#ofType.all(type, groupId, after.priority, after.dueAt, after.seq),
-    );
+    const firsts = types.flatMap((type) => this.#ofType.all(type, groupId, after.priority, after.dueAt, after.seq));
     return firsts.sort(compareReady)[0];
   }
 

@@ -5,7 +5,7 @@ import type { HeldEpoch, StoredOwner } from '../../queue-store.js';
 import { startOfOrder } from '../../ready-key.js';
 import { levelOf } from '../../common/codes.js';
 import { page } from '../../page.js';
-import { demandSql } from './demand-sql.js';
+import { demandSql } from '../../demand.js';
 
 interface LogData extends Omit<StoredLogRow, 'level' | 'truncated' | 'id'> {
   level: number;
@@ -61,8 +61,7 @@ export class QueueReads {
     this.#last = db.prepare(`${key} ORDER BY r.priority DESC, r.due_at DESC, r.seq DESC LIMIT 1`);
     this.#demands = db
       .prepare<[number, ...Key, ...Key], string>(
-        `SELECT DISTINCT ${demandSql} FROM (SELECT r.seq ${behind} AND (r.priority, r.due_at, r.seq) <= (?, ?, ?)) r
-         CROSS JOIN instance i ON i.seq = r.seq`,
+        `SELECT DISTINCT ${demandSql} ${behind} AND (r.priority, r.due_at, r.seq) <= (?, ?, ?)`,
       )
       .pluck();
     this.#epoch = db.prepare<[number], number>('SELECT epoch FROM ownership WHERE part = ?').pluck();

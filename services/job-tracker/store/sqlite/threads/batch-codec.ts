@@ -61,6 +61,9 @@ const kindCodes = Object.fromEntries(kinds.map((kind, code) => [kind, code])) as
 
 const noLimit = -1;
 
+/** Stands for the policy of a next attempt that keeps the stored one. The empty text is the default policy. */
+const samePolicy = '=';
+
 /** Packs the batch with copies of the jobs. */
 export function packBatch(batch: CommitBatch): PackedBatch {
   const packer = new BatchPacker();
@@ -121,7 +124,7 @@ export class BatchPacker {
         if ('state' in t.next) this.numbers.push(stateCodes[t.next.state]);
         else {
           this.numbers.push(nextAttemptCode(t.next), t.next.dueAt, t.next.retryTimes, t.next.lostTimes);
-          this.#strings.push(t.next.policy === undefined ? '' : policyText(t.next.policy));
+          this.#strings.push(t.next.policy === undefined ? samePolicy : policyText(t.next.policy));
         }
         break;
       case 'reassign':
@@ -429,6 +432,6 @@ export class BatchReader {
 
   #nextPolicy(): Pick<NextAttempt, 'policy'> {
     const text = this.text();
-    return text === '' ? {} : { policy: policyOf(text) };
+    return text === samePolicy ? {} : { policy: policyOf(text) };
   }
 }

@@ -60,7 +60,8 @@ BEGIN
         p_earlier => ARRAY(SELECT jsonb_array_elements_text(v_args -> 'earlierIds')::uuid));
     WHEN 'passMessages' THEN
       RETURN QUERY SELECT * FROM own.pass_messages(t.ord, t.part, p_group, v_id,
-        p_fence => (v_args ->> 'fence')::bigint, p_next => (v_args ->> 'nextId')::uuid, p_policy => v_args ->> 'policy');
+        p_fence => (v_args ->> 'fence')::bigint, p_next => (v_args ->> 'nextId')::uuid, p_policy => v_args ->> 'policy',
+        p_demand => v_args ->> 'demand', p_start_within => (v_args ->> 'startWithinMs')::bigint);
     WHEN 'signal' THEN
       RETURN QUERY SELECT * FROM own.signal(t.ord, t.part, p_group, v_id,
         p_name => v_args ->> 'name', p_value => t.value, p_ends_wait => (v_args ->> 'endsWait')::boolean, p_at => v_at);

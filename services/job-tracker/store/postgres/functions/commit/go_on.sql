@@ -24,7 +24,7 @@ BEGIN
     WHERE e.final_state IS NULL AND l.state = ${EXECUTING} AND l.attempts = e.attempt AND l.part = e.part
   ), moved AS (
     UPDATE lts.live l SET due_at = e.next_due_at, is_asleep = nullif(e.sleeps, false), retry_times = e.retry_times, lost_times = e.lost_times,
-      is_last = NULL, is_handed_over = nullif(e.is_hand_over, false),
+      is_last = NULL, is_handed_over = nullif(e.is_hand_over, false), demand = CASE WHEN e.policy IS NULL THEN l.demand ELSE e.demand END,
       in_backoff = nullif(e.outcome IN (${OUTCOME_EXCEPTION}, ${OUTCOME_LATER}) OR e.end_cause = ${CAUSE_STEP_BACKOFF}, false),
       state = CASE WHEN e.next_due_at <= e.ended_at THEN ${READY} ELSE ${WAITING} END
     FROM found e WHERE l.ctid = e.at AND NOT e.is_last
@@ -49,7 +49,7 @@ BEGIN
     RETURN;
   END IF;
   FOR v_at IN 1 .. coalesce(cardinality(v_changed_ids), 0) LOOP
-    UPDATE lts.instance SET policy = v_new_policies[v_at] WHERE id = v_changed_ids[v_at];
+    UPDATE lts.instance SET policy = nullif(v_new_policies[v_at], '') WHERE id = v_changed_ids[v_at];
   END LOOP;
   RETURN NEXT own.outcome('setEach', 0, '{"applied":true}', numbers => v_ords);
   RETURN QUERY SELECT (own.outcome('set', v_ords[k], json_build_object('waitingUntil', v_dues[k]))).* FROM generate_subscripts(v_ords, 1) k WHERE NOT v_ready[k];

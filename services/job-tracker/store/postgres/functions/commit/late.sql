@@ -4,7 +4,7 @@ RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
 DECLARE
   v_seq bigint;
 BEGIN
-  SELECT i.seq, CASE WHEN own.is_erased(i.policy) THEN '' ELSE p_message END INTO v_seq, p_message
+  SELECT i.seq, CASE WHEN i.is_erased THEN '' ELSE p_message END INTO v_seq, p_message
   FROM lts.instance i, lts.node_group g WHERE i.id = p_id AND i.group_id + 0 = p_group AND g.group_id = p_group AND g.part = p_part;
   IF NOT FOUND THEN
     RETURN;

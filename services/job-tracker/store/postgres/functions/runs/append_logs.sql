@@ -16,7 +16,7 @@ BEGIN
   FROM (
       SELECT id, array_agg(ord ORDER BY ord) AS ords, array_agg(text ORDER BY ord) AS texts
       FROM unnest(p_ids, p_texts) WITH ORDINALITY AS u(id, text, ord) GROUP BY id) r
-    JOIN LATERAL (SELECT group_id FROM lts.instance WHERE id = r.id AND NOT own.is_erased(policy) OFFSET 0) i ON i.group_id = v_group
+    JOIN LATERAL (SELECT group_id FROM lts.instance WHERE id = r.id AND NOT is_erased OFFSET 0) i ON i.group_id = v_group
     LEFT JOIN LATERAL (SELECT line FROM lts.log WHERE id = r.id ORDER BY line DESC LIMIT 1) l ON true
     CROSS JOIN LATERAL unnest(r.ords, r.texts) WITH ORDINALITY AS n(ord, text, line);
   -- The oldest lines of a tail give way to the mark of a gap; see LogRow in log-and-feedback-rows.ts.

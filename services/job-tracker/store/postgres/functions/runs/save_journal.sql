@@ -23,6 +23,7 @@ BEGIN
     END IF;
     IF p_change ? 'policy' THEN
       UPDATE lts.instance SET policy = p_change ->> 'policy' WHERE id = p_id;
+      UPDATE lts.live SET demand = p_change ->> 'demand' WHERE seq = v_run.seq;
     END IF;
     UPDATE lts.live SET last_save = p_sequence, checkpoint = coalesce(nullif(p_value, ''), checkpoint),
       lost_times = CASE WHEN starts_with(p_value, '{"lts.durable":') THEN 0 ELSE lost_times END

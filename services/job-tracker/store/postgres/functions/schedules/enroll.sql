@@ -18,9 +18,9 @@ BEGIN
       OFFSET 0
     ) e
   ), made AS (
-    INSERT INTO lts.schedule (sched, version, created_at, updated_at, id, part, group_id, priority, client_id, needs_feedback, state, task_id, type, policy, plan, job)
+    INSERT INTO lts.schedule (sched, version, created_at, updated_at, id, part, group_id, priority, client_id, needs_feedback, state, task_id, type, policy, limit_key, demand, start_within, plan, job)
     SELECT sched, version, created_at, created_at, id, part, p_group_ids[group_index], priority, p_client_ids[client_index], needs_feedback,
-      CASE WHEN is_suspended THEN ${SCHEDULE_SUSPENDED} ELSE ${SCHEDULE_ACTIVE} END, task_id, type, policy, plan, job
+      CASE WHEN is_suspended THEN ${SCHEDULE_SUSPENDED} ELSE ${SCHEDULE_ACTIVE} END, task_id, type, policy, limit_key, demand, start_within, plan, job
     FROM free
   ), timed AS (
     INSERT INTO lts.schedule_next (sched, next_at, fires, part)

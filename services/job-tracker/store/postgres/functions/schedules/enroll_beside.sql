@@ -27,7 +27,8 @@ BEGIN
   END IF;
   PERFORM own.keep_schedule(v_old, e.created_at);
   UPDATE lts.schedule SET version = v_old.version + 1, created_at = e.created_at, updated_at = e.created_at, id = e.id, related_id = v_old.id, priority = e.priority,
-    client_id = p_client, needs_feedback = e.needs_feedback, state = CASE WHEN e.is_suspended THEN ${SCHEDULE_SUSPENDED} ELSE ${SCHEDULE_ACTIVE} END, type = e.type, policy = e.policy, plan = e.plan, job = e.job
+    client_id = p_client, needs_feedback = e.needs_feedback, state = CASE WHEN e.is_suspended THEN ${SCHEDULE_SUSPENDED} ELSE ${SCHEDULE_ACTIVE} END, type = e.type,
+    policy = e.policy, limit_key = e.limit_key, demand = e.demand, start_within = e.start_within, plan = e.plan, job = e.job
   WHERE sched = v_old.sched;
   UPDATE lts.schedule_next SET next_at = CASE WHEN e.is_suspended THEN NULL
       WHEN v_old.state = ${SCHEDULE_ACTIVE} AND next_at <= e.created_at THEN next_at ELSE coalesce(e.next_at, own.end_of_time()) END, fires = 0,

@@ -15,7 +15,7 @@ BEGIN
   END IF;
   WITH found AS MATERIALIZED (
     SELECT f.*, CASE WHEN f.from_at IS NULL THEN (SELECT nullif(count(*), 0) FROM unnest(f.times) t WHERE t.state < ${SUCCEEDED}) END AS manual_runs,
-      n.ctid AS place, s.group_id, s.priority, CASE WHEN s.needs_feedback THEN s.client_id END AS client_id, s.type, s.policy, s.job,
+      n.ctid AS place, s.group_id, s.priority, CASE WHEN s.needs_feedback THEN s.client_id END AS client_id, s.type, s.policy, s.limit_key, s.demand, s.start_within, s.job,
       CASE WHEN f.from_at IS NULL THEN EXISTS (
         SELECT 1 FROM unnest(f.times) t
         WHERE (SELECT 1 FROM lts.instance WHERE id = t.id LIMIT 1) IS NOT NULL OR (SELECT 1 FROM lts.schedule WHERE id = t.id LIMIT 1) IS NOT NULL
@@ -30,7 +30,7 @@ BEGIN
     SELECT nextval('lts.seq') AS seq, q.* FROM (
       SELECT f.ord, f.at, f.part, f.group_id, f.priority, f.client_id, f.type, coalesce(t.policy, f.policy) AS policy, coalesce(t.job, CASE WHEN t.state < ${SUCCEEDED} THEN f.job ELSE '' END) AS job,
         t.id, t.task_key, t.scheduled_at, t.state, p_worker_ids[t.worker_index] AS worker_id, t.fence, t.message,
-        own.key_of(f.policy) AS limit_key, t.state = ${READY} AND own.key_of(f.policy) IS NOT NULL AS is_held
+        f.limit_key, CASE WHEN t.policy IS NULL THEN f.demand ELSE t.demand END AS demand, f.start_within, t.state = ${READY} AND f.limit_key IS NOT NULL AS is_held
       FROM found f, unnest(f.times) WITH ORDINALITY t
       WHERE NOT f.again ORDER BY f.ord, t.ordinality OFFSET 0
     ) q
@@ -38,10 +38,10 @@ BEGIN
     INSERT INTO lts.instance (seq, created_at, due_at, id, group_id, priority, client_id, answer, task_id, type, policy, job)
     SELECT seq, at, scheduled_at, id, group_id, priority, CASE WHEN state < ${SUCCEEDED} THEN client_id END, ${ANSWER_ACCEPTED}, task_key, type, policy, job FROM due
   ), placed AS (
-    INSERT INTO lts.live (seq, due_at, id, part, group_id, priority, client_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, task_id, job_type, limit_key)
+    INSERT INTO lts.live (seq, due_at, id, part, group_id, priority, client_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, task_id, job_type, limit_key, demand, start_within)
     SELECT seq, CASE WHEN state = ${WAITING} THEN own.end_of_time() WHEN is_held THEN own.held_by_key() ELSE scheduled_at END, id, part, group_id, priority, client_id,
       CASE WHEN is_held THEN ${WAITING} ELSE state END, CASE WHEN state = ${EXECUTING} THEN 1 ELSE 0 END, 0, 0,
-      worker_id, fence, CASE WHEN state = ${EXECUTING} THEN at END, task_key, type, limit_key
+      worker_id, fence, CASE WHEN state = ${EXECUTING} THEN at END, task_key, type, limit_key, demand, start_within
     FROM due WHERE state < ${SUCCEEDED}
   ), passed AS (
     INSERT INTO lts.ended (seq, ended_at, id, state, attempts, retry_times, lost_times, message) SELECT seq, at, id, state, 0, 0, 0, message FROM due WHERE state > ${SUCCEEDED}
