@@ -81,6 +81,9 @@ import { runSource } from './status/find-instance.js';
 import { Membership } from './membership/membership.js';
 import { registryFaults } from './problems/tracker-problems.js';
 import { commitListener } from './commit-listener.js';
+import { EndingRuns } from './schedule/ending-runs.js';
+import { ScheduleAdmission } from './admit/schedule-admission.js';
+import { ScheduleCheck } from './recover/check-schedules.js';
 
 /** Callbacks of a tracker's life cycle for its components. */
 export interface TrackerLife extends OwnershipEvents {
@@ -134,6 +137,7 @@ interface RunPath {
   follow: FollowCommits;
   runParts: RunParts;
   dispatcher: Dispatcher;
+  endingRuns: EndingRuns;
   dueTimer: DueTimer;
   oldestReady: OldestReady;
   repairLocks: RepairLocks;
@@ -340,7 +344,7 @@ function wireRunPath(deps: Foundation & Peers, { config, incarnation }: TrackerP
   const counter = new RunCounter(deps, incarnation);
   const releases = new Releases(deps);
   const follow = new FollowCommits(groups, commitListener({ ...deps, guarded, counter }, wired));
-  const runParts = new RunParts(groups, () => wired().scheduler.ending, follow, store, clock, config.maxParts);
+  const runParts = new RunParts(groups, () => wired().endingRuns, follow, store, clock, config.maxParts);
   const signals: TaskSignalDeps = {
     store,
     groups,
@@ -368,11 +372,24 @@ function wireRunPath(deps: Foundation & Peers, { config, incarnation }: TrackerP
     onMissing: (node_group, subject, { id, taskId }) =>
       wired().problems.followerMissed({ node_group, subject, instance_id: id, leader: taskId }),
   });
-  const path = { guarded, counter, releases, follow, runParts, dispatcher, dueTimer, oldestReady, repairLocks, logs };
+  const endingRuns = new EndingRuns({ ...deps, dispatcher, follow });
+  const path = {
+    endingRuns,
+    guarded,
+    counter,
+    releases,
+    follow,
+    runParts,
+    dispatcher,
+    dueTimer,
+    oldestReady,
+    repairLocks,
+    logs,
+  };
   const settlement = new AttemptSettlement({
     ...deps,
     ...path,
-    followers,
+    startFollowers: (run, end) => followers.before(run, end),
     passMessages: (run) => passMessages({ ...deps, follow }, run),
   });
   const lost = new LostAttempts(groups, settlement, directory, leases, clock, log);
@@ -395,7 +412,7 @@ function wireWatches(deps: UpToRunPath): Watches {
 }
 
 function wireIntake(earlier: UpToRunPath, { config, newId }: TrackerPorts, wired: Wired): Intake {
-  const { store, groups, ownership, pipeline, follow, runParts, clock, log } = earlier;
+  const { store, groups, pipeline, clock, log } = earlier;
   const checkId: IdCheck = (id, now, mayBeAhead = false, firstSentAt) =>
     checkIdTime(id, now, config.retention + clock.doubtedMs, mayBeAhead || clock.test !== undefined, firstSentAt);
   const disk = new DiskGuard(config.diskReserve, log);
@@ -410,9 +427,18 @@ function wireIntake(earlier: UpToRunPath, { config, newId }: TrackerPorts, wired
   };
   const scheduler = new Scheduler({ ...deps, onChanged });
   const enrollment = new Enrollment(pipeline, scheduler, clock);
-  const admission = new Admission({ ...deps, enrollment, minStartRate: config.minStartRate });
+  const admission = new Admission({
+    ...deps,
+    minStartRate: config.minStartRate,
+    admitSchedule: (submission, reply) => schedules.admit(submission, reply),
+  });
+  const schedules: ScheduleAdmission = new ScheduleAdmission({ ...deps, enrollment }, admission.checks, admission.held);
   const releaseHeld = (nodeGroup: string): void => admission.held.releaseGroup(groups.groups.get(nodeGroup));
-  const cancellation = new Cancellation(ownership, pipeline, follow, scheduler, runParts, deps, releaseHeld);
+  const cancellation = new Cancellation({
+    ...deps,
+    releaseHeld,
+    scheduleStopped: (...task) => scheduler.stopped(...task),
+  });
   return {
     submitStreams: new SubmitStreams(),
     disk,
@@ -461,6 +487,7 @@ function wireUpkeep(deps: UpToIntake & Requests, { config }: TrackerPorts): Upke
   const { store, registry, groups, delivery, repairs, clock, log } = deps;
   const retention = { retentionMs: config.retention, maxBytes: config.retentionSize };
   const lastRuns = new LastRuns({ ...deps, ...retention });
+  const check = new ScheduleCheck(groups, deps.scheduler, deps.guarded, store, clock, repairs);
   const unclaimed = new UnclaimedFeedback(store, delivery, clock, log);
   return {
     forecast: new DiskForecast({ ...deps, ...retention, reserveBytes: config.diskReserve }),
@@ -474,7 +501,7 @@ function wireUpkeep(deps: UpToIntake & Requests, { config }: TrackerPorts): Upke
       isMine: () => groups.hasChores,
     }),
     unclaimed,
-    repair: new SelfRepair({ ...deps, unclaimed }, repairs),
+    repair: new SelfRepair({ ...deps, unclaimed, checkSchedules: (partition) => check.check(partition) }, repairs),
   };
 }
 

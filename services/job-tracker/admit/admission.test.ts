@@ -12,7 +12,6 @@ import { OwnedGroups } from '../queue/owned-groups.js';
 import { Admission } from './admission.js';
 import { checkIdTime } from './check-id.js';
 import type { DiskGuard } from '../queue/disk-guard.js';
-import type { Enrollment } from './enrollment.js';
 
 /** Opens an admission before a pipeline of this depth and size, which group "flood" has filled. */
 function open(pipeline: { depth: number; bytes: number }): {
@@ -30,7 +29,6 @@ function open(pipeline: { depth: number; bytes: number }): {
   const clock = new VirtualClock();
   let seq = 0;
   const admission = new Admission({
-    calendars: {} as never,
     groups,
     pipeline: {
       ...pipeline,
@@ -44,7 +42,7 @@ function open(pipeline: { depth: number; bytes: number }): {
     follow: followCommits(groups),
     ownership: { serving: true, require: () => 0 } as unknown as Ownership,
     disk: { requireRoom: nothing } as unknown as DiskGuard,
-    enrollment: { toEnroll: nothing } as unknown as Enrollment,
+    admitSchedule: nothing,
     store: {
       status: { findInstance: () => Promise.resolve(undefined), findSchedule: () => Promise.resolve(undefined) },
     } as never,

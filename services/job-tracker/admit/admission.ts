@@ -12,8 +12,8 @@ import type { HeldAdmits } from './held-admits.js';
 import { JobAdmission, type JobAdmissionDeps, type NewRerun } from './job-admission.js';
 import { PartAdmission, type PartAdmissionDeps } from './part-admission.js';
 import { KnownResults } from '../rerun/history/known-result.js';
-import { ScheduleAdmission, type ScheduleAdmissionDeps } from './schedule-admission.js';
 import {
+  type CheckedSubmission,
   type KeptBy,
   readSubmission,
   type Submission,
@@ -30,15 +30,18 @@ export const batchJobs = 1_000;
 export type AdmissionDeps = SubmissionCheckDeps &
   AdmitWriterDeps &
   JobAdmissionDeps &
-  ScheduleAdmissionDeps &
-  PartAdmissionDeps & { disk: DiskGuard; store: WithStatus<'listAttempts'> };
+  PartAdmissionDeps & {
+    disk: DiskGuard;
+    store: WithStatus<'listAttempts'>;
+    admitSchedule: (submission: CheckedSubmission, reply: Reply) => void;
+  };
 
 /**
  * Step 1 of a job's way: the owner of its group checks it, commits it, and only then replies.
  *
  * Each submission is decoded and classified once (`submission.ts`), and then goes to the code for its kind:
- * `job-admission.ts`, `schedule-admission.ts` or `part-admission.ts`. Jobs and parts reach the commit pipeline through
- * `admit-writer.ts`, and schedules through `enrollment.ts`. The store recognizes duplicates within the commit.
+ * `job-admission.ts`, `part-admission.ts` or `admitSchedule`. Jobs and parts reach the commit pipeline through
+ * `admit-writer.ts`. The store recognizes duplicates within the commit.
  */
 export class Admission {
   /** The times from the arrival of a batch to its reply. */
@@ -47,10 +50,9 @@ export class Admission {
   readonly held: HeldAdmits;
   /** Finds what a rerun keeps of earlier runs, and caches these runs. */
   readonly knownResults: KnownResults;
+  readonly checks: SubmissionChecks;
   readonly #deps: AdmissionDeps;
-  readonly #checks: SubmissionChecks;
   readonly #jobs: JobAdmission;
-  readonly #schedules: ScheduleAdmission;
   readonly #parts: PartAdmission;
 
   constructor(deps: AdmissionDeps) {
@@ -58,10 +60,9 @@ export class Admission {
     this.held = writer.held;
     this.knownResults = new KnownResults(deps.store);
     this.#deps = deps;
-    this.#checks = new SubmissionChecks(deps);
+    this.checks = new SubmissionChecks(deps);
     this.#jobs = new JobAdmission(deps, writer, this.knownResults);
-    this.#schedules = new ScheduleAdmission(deps, this.#checks, writer.held);
-    this.#parts = new PartAdmission(deps, this.#checks, writer, this.knownResults);
+    this.#parts = new PartAdmission(deps, this.checks, writer, this.knownResults);
   }
 
   /** Returns one result for each job, in their order. Throws only the errors of the whole batch. */
@@ -120,13 +121,13 @@ export class Admission {
     try {
       submission = readSubmission(bytes, fromFailStore, keptBy);
       id = submission.job.instance_id;
-      const checked = this.#checks.check(submission, firstSentAt);
+      const checked = this.checks.check(submission, firstSentAt);
       id = checked.id;
       switch (checked.kind) {
         case 'job':
           return this.#jobs.admit(checked, reply);
         case 'schedule':
-          return this.#schedules.admit(checked, reply);
+          return this.#deps.admitSchedule(checked, reply);
         case 'part':
           return this.#parts.admit(checked, reply);
       }

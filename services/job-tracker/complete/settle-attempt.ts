@@ -6,7 +6,6 @@ import type { FollowCommits } from '../queue/follow-commits.js';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
 import type { AttemptEnd, Finish } from '../store/transitions.js';
 import { decide, type EndHints } from './decide.js';
-import type { Followers } from './followers.js';
 import { type Failure, type LeftOutDeps, leftOutParts } from '../rerun/history/left-out-parts.js';
 import { refuseSleep } from './refuse-sleep.js';
 import type { RunParts } from './run-parts.js';
@@ -37,7 +36,8 @@ interface Ending {
 interface SettlementDeps extends LeftOutDeps {
   pipeline: CommitPipeline;
   follow: FollowCommits;
-  followers: Pick<Followers, 'before'>;
+  /** Starts the downstream schedules of a run, and then calls `end` with the time of its end. */
+  startFollowers: (run: Execution, end: (at: number) => Promise<void>) => Promise<void>;
   runParts: Pick<RunParts, 'hasUnfinished' | 'cancelBeforeEnd'>;
   groups: Pick<OwnedGroups, 'executions' | 'runningParts' | 'isInDoubt'>;
   clock: Pick<Clock, 'now' | 'after'>;
@@ -74,7 +74,7 @@ export class AttemptSettlement {
   /** The effects in their order: check parts, pass messages, stop parts, start followers, commit. A plain job awaits only the commit. */
   async #settle(ending: Ending): Promise<void> {
     const { execution, end } = ending;
-    const { runParts, followers, clock } = this.#deps;
+    const { runParts, startFollowers, clock } = this.#deps;
     const check = end.outcome === 'SUCCESS' && !ending.hints.partsChecked && this.#checkParts(execution, ending.hints);
     let failure = check && (await check);
     if (!failure && end.outcome === 'SUCCESS' && execution.policy.passesMessages)
@@ -97,7 +97,7 @@ export class AttemptSettlement {
       }
       // Followers start before the end is stored, so that none is lost.
       if (outcome === 'SUCCESS' && execution.policy.followers !== undefined)
-        return followers.before(execution, async (at) => {
+        return startFollowers(execution, async (at) => {
           await this.#commit(ending, this.#decide(ending, at));
         });
       const conflict = await this.#commit(ending, decision);

@@ -14,38 +14,29 @@ import type { Ownership } from '../lead/ownership.js';
 import type { CommitPipeline, Settle } from '../queue/commit-pipeline.js';
 import type { QueueStore } from '../store/queue-store.js';
 import type { Cancel, CancelOutcome } from '../store/transitions.js';
-import type { Scheduler } from '../schedule/scheduler.js';
+import type { EndingRuns } from '../schedule/ending-runs.js';
 import { capResult } from '../../../shared/text/cap-text.js';
 import { storable } from '../complete/storable.js';
 
+export interface CancellationDeps {
+  ownership: Ownership;
+  pipeline: CommitPipeline;
+  follow: FollowCommits;
+  endingRuns: EndingRuns;
+  runParts: Pick<RunParts, 'cancelled'>;
+  store: Pick<QueueStore, 'readSchedule'>;
+  clock: Clock;
+  /** Commits the admits of a group that wait for a slot. */
+  releaseHeld: (nodeGroup: string) => void;
+  scheduleStopped: (partition: number, nodeGroup: string, taskId: string) => void;
+}
+
 /** Cancels jobs: waiting runs end at once, and running ones are asked to stop. */
 export class Cancellation {
-  readonly #ownership: Ownership;
-  readonly #pipeline: CommitPipeline;
-  readonly #follow: FollowCommits;
-  readonly #scheduler: Scheduler;
-  readonly #runParts: Pick<RunParts, 'cancelled'>;
-  readonly #store: Pick<QueueStore, 'readSchedule'>;
-  readonly #clock: Clock;
-  readonly #releaseHeld: (nodeGroup: string) => void;
+  readonly #deps: CancellationDeps;
 
-  constructor(
-    ownership: Ownership,
-    pipeline: CommitPipeline,
-    follow: FollowCommits,
-    scheduler: Scheduler,
-    runParts: Pick<RunParts, 'cancelled'>,
-    { store, clock }: { store: Pick<QueueStore, 'readSchedule'>; clock: Clock },
-    releaseHeld: (nodeGroup: string) => void,
-  ) {
-    this.#ownership = ownership;
-    this.#pipeline = pipeline;
-    this.#follow = follow;
-    this.#scheduler = scheduler;
-    this.#runParts = runParts;
-    this.#store = store;
-    this.#clock = clock;
-    this.#releaseHeld = releaseHeld;
+  constructor(deps: CancellationDeps) {
+    this.#deps = deps;
   }
 
   async cancel(request: Omit<CancelJobRequest__Output, 'request_id'>): Promise<CancelJobResponse> {
@@ -59,13 +50,13 @@ export class Cancellation {
     if (id === '' && !isTaskId(taskId))
       throw invalidField('task_id', `task_id is ${quoted(taskId)}; use the task_id of the job`);
     if (id === '' && message !== undefined) throw new LtsError('INVALID_ARGUMENT', 'message goes with instance_id');
-    const partition = this.#ownership.require(nodeGroup);
+    const partition = this.#deps.ownership.require(nodeGroup);
     const cancel: Cancel = {
       kind: 'cancel',
       partition,
       nodeGroup,
       ...(id === '' ? { taskId } : { id }),
-      at: this.#clock.now(),
+      at: this.#deps.clock.now(),
       ...(message !== undefined && {
         as: { state: 'CANCELLED', message: storable(capResult(message).text), endCause: endCauseOf(request) },
       }),
@@ -86,16 +77,16 @@ export class Cancellation {
   async #applyUnlessSchedule(cancel: Cancel, taskId: string): Promise<CancelOutcome> {
     const { partition, nodeGroup } = cancel;
     for (;;) {
-      const epoch = this.#ownership.epochOf(this.#ownership.require(nodeGroup));
+      const epoch = this.#deps.ownership.epochOf(this.#deps.ownership.require(nodeGroup));
       const seen = { isEnrolled: false };
-      const endWatch = this.#pipeline.onAdded((t) => {
+      const endWatch = this.#deps.pipeline.onAdded((t) => {
         seen.isEnrolled ||= t.kind === 'enroll' && t.taskId === taskId && t.nodeGroup === nodeGroup;
       });
       try {
-        await this.#pipeline.barrier();
-        if (await this.#store.readSchedule(nodeGroup, taskId)) throw scheduleCancelRefusal(nodeGroup, taskId);
-        if (!seen.isEnrolled && this.#ownership.epochOf(partition) === epoch)
-          return await this.apply({ ...cancel, at: this.#clock.now() });
+        await this.#deps.pipeline.barrier();
+        if (await this.#deps.store.readSchedule(nodeGroup, taskId)) throw scheduleCancelRefusal(nodeGroup, taskId);
+        if (!seen.isEnrolled && this.#deps.ownership.epochOf(partition) === epoch)
+          return await this.apply({ ...cancel, at: this.#deps.clock.now() });
       } finally {
         endWatch();
       }
@@ -104,21 +95,21 @@ export class Cancellation {
 
   /** Applies a cancel in an owned partition. */
   apply(cancel: Cancel): Promise<CancelOutcome> {
-    this.#releaseHeld(cancel.nodeGroup);
+    this.#deps.releaseHeld(cancel.nodeGroup);
     return new Promise((resolve, reject) => {
       const settle: Settle<Cancel> = (done, error) => {
         if (error !== undefined) return reject(error);
         // Groups that do not exist leave no state in memory.
         if (!hasFound(done)) return resolve(done);
         if (done.schedule !== undefined)
-          this.#scheduler.stopped(cancel.partition, cancel.nodeGroup, cancel.taskId ?? '');
-        this.#follow.cancelled(cancel.nodeGroup, done);
+          this.#deps.scheduleStopped(cancel.partition, cancel.nodeGroup, cancel.taskId ?? '');
+        this.#deps.follow.cancelled(cancel.nodeGroup, done);
         // Reply only after no part of the run can start.
-        const { cancelled } = this.#runParts;
+        const { cancelled } = this.#deps.runParts;
         resolve(cancelled === undefined ? done : cancelled.then(() => done));
       };
-      if (cancel.id === undefined) this.#scheduler.ending.end(cancel, 'cancel', settle);
-      else this.#pipeline.add(cancel, settle);
+      if (cancel.id === undefined) this.#deps.endingRuns.end(cancel, 'cancel', settle);
+      else this.#deps.pipeline.add(cancel, settle);
     });
   }
 }

@@ -2,7 +2,6 @@ import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { timeOfId } from '../../../shared/ids.js';
 import type { Reservation } from '../dispatch/reservation.js';
-import type { RunCounter } from '../statistics/run-counter.js';
 import type { FinalState } from '../store/instance-state.js';
 import type { Execution, GroupQueue, OwnedGroups } from './owned-groups.js';
 import { heldByKeyUntil, type HurryOutcome, type KeyHold, leavesHold } from '../store/key-store.js';
@@ -17,6 +16,9 @@ import type {
   Placement,
   PromoteOutcome,
 } from '../store/transitions.js';
+
+/** How an attempt has ended, for the statistics. */
+export type EndName = 'succeeded' | 'failed' | 'lost' | 'cancelled' | 'retried';
 
 /** A new instance as its transition describes it. */
 export type NewInstance = Pick<
@@ -70,7 +72,16 @@ export interface CommitListener {
     active(id: string): void;
   };
   /** The counter for the statistics. */
-  counter: Pick<RunCounter, 'count' | 'started' | 'ended'>;
+  counter: {
+    count(
+      nodeGroup: string,
+      type: string | undefined,
+      what: 'submitted' | 'cancelled' | 'failed' | 'missed',
+      count?: number,
+    ): void;
+    started(nodeGroup: string, type: string, waitedMs: number | undefined): void;
+    ended(nodeGroup: string, type: string, how: EndName, ranMs: number, isPart: boolean): void;
+  };
 }
 
 const endNames = { SUCCEEDED: 'succeeded', FAILED: 'failed', LOST: 'lost' } as const;

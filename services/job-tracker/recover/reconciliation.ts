@@ -4,8 +4,10 @@ import type { GroupQueue, OwnedGroups } from '../queue/owned-groups.js';
 import type { ExecutingCheck } from './check-executing.js';
 import type { GroupCheck } from './check-groups.js';
 import type { KeyCheck } from './check-keys.js';
-import type { ScheduleCheck } from './check-schedules.js';
 import type { TimerCheck } from './check-timer.js';
+
+/** Checks the next piece of a partition. Resolves with true when the partition is complete. */
+export type PartitionCheck = (partition: number) => Promise<boolean>;
 
 /** Minimum interval between two rounds over all owned partitions, in milliseconds. */
 const roundMs = 10_000;
@@ -30,7 +32,7 @@ export class Reconciliation {
     checks: {
       executing: ExecutingCheck;
       timer: TimerCheck;
-      schedules: ScheduleCheck;
+      schedules: PartitionCheck;
       groups: GroupCheck;
       keys: KeyCheck;
     },
@@ -45,7 +47,7 @@ export class Reconciliation {
     this.#checks = [
       this.#cycle(partitions, (partition) => checks.executing.check(partition)),
       this.#cycle(partitions, (partition) => checks.timer.check(partition)),
-      this.#cycle(partitions, (partition) => checks.schedules.check(partition)),
+      this.#cycle(partitions, checks.schedules),
       this.#cycle(names, async (name) => {
         const group = this.#groups.groups.get(name);
         return group === undefined || (await checks.groups.check(group));

@@ -3,7 +3,6 @@ import type { QueueStore } from '../store/queue-store.js';
 import type { StoreClock } from '../queue/store-clock.js';
 import type { WithAudit } from '../store/audit-store.js';
 import type { WithStatus } from '../store/status-store.js';
-import type { LastRuns } from './last-runs.js';
 
 /** Time between two rounds. Short, because removing much at once would delay commits. */
 export const retentionRoundMs = 10_000;
@@ -31,7 +30,8 @@ export interface RetentionOptions {
   store: Pick<QueueStore, 'purge' | 'expire' | 'shrink'> &
     WithStatus<'size' | 'oldestArrival'> &
     WithAudit<'forgetAudit'>;
-  lastRuns: Pick<LastRuns, 'sweep'>;
+  /** Records the last runs of schedules, before the retention deletes them. */
+  lastRuns: { sweep(isMine: () => boolean): Promise<void> };
   retentionMs: number;
   /** Retention of the audit. */
   auditMs: number;

@@ -8,14 +8,11 @@ import type { UnclaimedFeedback } from '../feedback/unclaimed-feedback.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
 import type { QueueStore } from '../store/queue-store.js';
 import type { DueTimer } from '../queue/due-timer.js';
-import type { GuardedRuns } from '../schedule/guarded-runs.js';
-import type { Scheduler } from '../schedule/scheduler.js';
 import { ExecutingCheck } from './check-executing.js';
 import { GroupCheck } from './check-groups.js';
 import { KeyCheck, type KeyCheckDeps } from './check-keys.js';
-import { ScheduleCheck } from './check-schedules.js';
 import { TimerCheck } from './check-timer.js';
-import { Reconciliation } from './reconciliation.js';
+import { type PartitionCheck, Reconciliation } from './reconciliation.js';
 import type { Repairs } from './repairs.js';
 
 /** The components that are checked. */
@@ -24,8 +21,7 @@ export interface SelfRepairDeps extends KeyCheckDeps {
   directory: WorkerDirectory;
   dispatcher: Dispatcher;
   dueTimer: DueTimer;
-  scheduler: Scheduler;
-  guarded: GuardedRuns;
+  checkSchedules: PartitionCheck;
   delivery: FeedbackDelivery;
   unclaimed: UnclaimedFeedback;
   store: QueueStore;
@@ -51,13 +47,13 @@ export class SelfRepair {
   #ticks = 0;
 
   constructor(deps: SelfRepairDeps, repairs: Repairs) {
-    const { groups, directory, dispatcher, dueTimer, scheduler, guarded, store, registry, clock, log } = deps;
+    const { groups, directory, dispatcher, dueTimer, checkSchedules, store, registry, clock, log } = deps;
     this.#deps = deps;
     this.#repairs = repairs;
     const checks = {
       executing: new ExecutingCheck(groups, directory, dispatcher, store, repairs),
       timer: new TimerCheck(groups, dueTimer, store, clock, repairs),
-      schedules: new ScheduleCheck(groups, scheduler, guarded, store, clock, repairs),
+      schedules: checkSchedules,
       groups: new GroupCheck(groups, dispatcher, store, repairs),
       keys: new KeyCheck(deps, repairs),
     };

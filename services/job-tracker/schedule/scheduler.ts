@@ -12,7 +12,7 @@ import { isManual, runKey, timeOf } from '../store/task-key.js';
 import { nameOf } from './blocking.js';
 import type { Calendars } from './calendars.js';
 import { isGuardedPlan } from './decide-fire.js';
-import { EndingRuns } from './ending-runs.js';
+import type { EndingRuns } from './ending-runs.js';
 import { FireTimer } from './fire-timer.js';
 import { type FireTotals, Firing } from './firing.js';
 import { UnguardedRuns } from './unguarded-runs.js';
@@ -37,6 +37,7 @@ export interface SchedulerDeps {
   onChanged?: (row: ScheduleRow) => void;
   newId: (now: number) => string;
   clock: Clock;
+  endingRuns: EndingRuns;
   log: Logger;
 }
 
@@ -81,7 +82,7 @@ export class Scheduler {
     this.reviews = new SubmitReviews({ ...deps, periods: this.periods });
     this.#firing = new Firing({ ...deps, periods: this.periods, unguarded: this.#unguarded, plans: this.plans });
     this.fires = this.#firing.totals;
-    this.ending = new EndingRuns(deps);
+    this.ending = deps.endingRuns;
     this.#held = new HeldRuns(groups, pipeline, follow, this.#unguarded, clock);
     const ends = {
       fires: (partition: number, row: ScheduleRow) => this.timer.put(partition, row),

@@ -1,5 +1,6 @@
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
+import type { EndName } from '../queue/follow-commits.js';
 import type { GroupQueue, OwnedGroups } from '../queue/owned-groups.js';
 import {
   type CountedRuns,
@@ -22,8 +23,6 @@ const maxKinds = 2_000;
 /** Maximum number of past buckets in memory while the store is unreachable. */
 const maxPastBuckets = 100;
 
-/** The ways in which an attempt ends. */
-export type EndName = 'succeeded' | 'failed' | 'lost' | 'cancelled' | 'retried';
 /** Counters in which the ends of parts are also counted. */
 const namesOfParts = { succeeded: 'parts_succeeded', failed: 'parts_failed', lost: 'parts_lost' } as const;
 
