@@ -17,7 +17,7 @@ import type { Member, Registry } from '../../shared/registry/registry.js';
 import { openHealthSocket } from '../../shared/health-socket/health-socket.js';
 import { type Clock, systemClock } from '../../shared/time/clock.js';
 import { withDeadline } from '../../shared/time/deadline.js';
-import type { SendNotice } from './channels/notice.js';
+import type { SendNotice } from './operations/alerts/channels/notice.js';
 import { type JobTrackerConfig, registryOf } from './config.js';
 import {
   adoptAbove,
@@ -26,11 +26,11 @@ import {
   refuseOlderTrackers,
   refuseTrackers,
   registeredTrackers,
-} from './lead/adopt-store.js';
-import { loadSharedTimelines } from './lead/shared-timelines.js';
-import { refuseSecondStore } from './lead/store-identity.js';
+} from './cluster/adopt-store.js';
+import { loadSharedTimelines } from './cluster/shared-timelines.js';
+import { refuseSecondStore } from './cluster/store-identity.js';
 import { lostAfterOf } from './lost-after.js';
-import { outsideWork } from './status/watches/outside-work.js';
+import { outsideWork } from './core/reads/watches/outside-work.js';
 import { lockAfterDrain, lockAlone, makeFolder } from './store/store-folder.js';
 import { admitRegistry } from './store/named-registry.js';
 import type { QueueStore } from './store/queue-store.js';
@@ -149,7 +149,7 @@ export async function startJobTracker(config: JobTrackerConfig, deps: JobTracker
 /** Loads the sender with the first notice, unless it has settings to check. Throws CONFIG_INVALID. */
 async function senderOf(config: JobTrackerConfig, clock: Clock, log: Logger): Promise<SendNotice> {
   const load = async (): Promise<SendNotice> =>
-    (await import('./channels/send-notice.js')).noticeSender(config, { clock, log });
+    (await import('./operations/alerts/channels/send-notice.js')).noticeSender(config, { clock, log });
   if (config.channelTargets.length > 0 || config.channelConnections !== undefined) return load();
   let sender: Promise<SendNotice> | undefined;
   return async (channel, notice) => (await (sender ??= load()))(channel, notice);
@@ -230,7 +230,7 @@ async function open(
 /** A tracker that is alone and advertises the address on which it listens has no address to check. */
 async function probeOf(config: JobTrackerConfig): Promise<TrackerPorts['probeAddress']> {
   if (registryOf(config) === 'none' && config.advertise === undefined) return undefined;
-  return (await import('./membership/probe-address.js')).probeAddress;
+  return (await import('./cluster/membership/probe-address.js')).probeAddress;
 }
 
 async function accessOf({ access, requireCertificate }: JobTrackerConfig): Promise<ServerAccess | undefined> {

@@ -3,11 +3,11 @@ import type { LtsError } from '../../shared/errors/lts-error.js';
 import type { Logger } from '../../shared/log/logger.js';
 import type { Registry } from '../../shared/registry/registry.js';
 import type { Clock } from '../../shared/time/clock.js';
-import type { SendNotice } from './channels/notice.js';
+import type { SendNotice } from './operations/alerts/channels/notice.js';
 import type { JobTrackerConfig } from './config.js';
-import type { TestSizes } from './queue/owned-groups.js';
+import type { TestSizes } from './core/queue/owned-groups.js';
 import type { QueueStore } from './store/queue-store.js';
-import type { ProbeAddress } from './membership/probe-address.js';
+import type { ProbeAddress } from './cluster/membership/probe-address.js';
 
 /** Ports and settings of a tracker. */
 export interface TrackerPorts {

@@ -1,7 +1,7 @@
 import type { Unready } from '../../shared/grpc/health.js';
 import { isGood } from '../../shared/registry/registry.js';
 import type { TrackerDeps } from './wire-tracker.js';
-import { addressFaultOf } from './status/nodes/tracker-health.js';
+import { addressFaultOf } from './operations/status/nodes/tracker-health.js';
 
 type Deps = Pick<TrackerDeps, 'member' | 'membership' | 'registry' | 'view' | 'ownership' | 'disk'>;
 

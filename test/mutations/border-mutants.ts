@@ -1,8 +1,8 @@
 import type { Mutant } from './mutants.js';
 
 const access = 'dist/shared/access';
-const manage = 'dist/services/job-tracker/manage';
-const rerun = 'dist/services/job-tracker/rerun/requests';
+const edits = 'dist/services/job-tracker/features/schedules/edits';
+const rerun = 'dist/services/job-tracker/features/reruns';
 const methods = (role: string): string => `at the gateway no method lets ${role} `;
 const fields = (role: string): string => `at the gateway no field of a job lets ${role} `;
 
@@ -64,21 +64,15 @@ const rows: readonly (readonly [string, string, string, string, string])[] = [
   ],
   [
     'the job after an update',
-    `${manage}/schedules/schedule-edits.js`,
+    `${edits}/schedule-edits.js`,
     'checkStart?.(job);',
     '',
     'at the gateway lets no update change',
   ],
-  [
-    'the job of a trigger',
-    `${manage}/schedules/schedule-control.js`,
-    'await this.#requireStart(order);',
-    '',
-    methods('operate'),
-  ],
+  ['the job of a trigger', `${edits}/schedule-control.js`, 'await this.#requireStart(order);', '', methods('operate')],
   [
     'the job of a resumed schedule',
-    `${manage}/schedules/schedule-control.js`,
+    `${edits}/schedule-control.js`,
     'await this.#requireStart(name);',
     '',
     methods('operate'),
@@ -150,10 +144,10 @@ export const borderMutants: readonly Mutant[] = [
   ),
   ofFields(
     'the group of a known result',
-    'services/job-tracker/rerun/history/known-result.ts',
+    'services/job-tracker/core/history/known-result.ts',
     'earlier.nodeGroup !== job.node_group',
     'false',
-    'services/job-tracker/rerun/history/known-result.test.ts',
+    'services/job-tracker/core/history/known-result.test.ts',
     'with the same content',
   ),
 ];

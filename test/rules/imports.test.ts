@@ -18,19 +18,20 @@ const violations: Record<string, [path: string, source: string][]> = {
   'no service imports another service; standalone, embedded, sample, cli and the bridge use only app.ts, config.ts and public doors':
     [
       ['services/job-client/a.ts', "import { x } from '../job-tracker/app.js';"],
-      ['services/cli/a.ts', "const x = await import('../job-tracker/admit/admission.js');"],
+      ['services/cli/a.ts', "const x = await import('../job-tracker/core/admit/admission.js');"],
       ['services/cli/handlers/a.ts', "export { x } from '../../job-tracker/queue/queue-store.js';"],
     ],
   'services do not import tests': [['services/cli/a.ts', "import {\n  x,\n} from '../../test/kit/ports.js';"]],
   'only app.ts, or the wiring of a thread, names an implementation of a port': [
-    ['services/job-tracker/admit/a.ts', "import { x } from '../store/sqlite/store.js';"],
-    ['services/job-tracker/lead/a.ts', "import { x } from '../../../shared/registry/registries/local.js';"],
+    ['services/job-tracker/core/admit/a.ts', "import { x } from '../../store/sqlite/store.js';"],
+    ['services/job-tracker/cluster/a.ts', "import { x } from '../../../shared/registry/registries/local.js';"],
   ],
   'imports within the JobTracker run one way, from rpc/ down to store/': [
-    ['services/job-tracker/store/a.ts', "import type { x } from '../queue/owned-groups.js';"],
-    ['services/job-tracker/status/a.ts', "import { x } from '../manage/backfill.js';"],
-    ['services/job-tracker/queue/follow-commits.ts', "import { x } from '../dispatch/reservation.js';"],
-    ['services/job-tracker/admit/a.ts', "import type { x } from '../wire-tracker.js';"],
+    ['services/job-tracker/store/a.ts', "import type { x } from '../core/queue/owned-groups.js';"],
+    ['services/job-tracker/core/wire.ts', "import type { x } from '../features/waiting/messages.js';"],
+    ['services/job-tracker/features/waiting/a.ts', "import { x } from '../reruns/backfill.js';"],
+    ['services/job-tracker/core/queue/follow-commits.ts', "import { x } from '../dispatch/reservation.js';"],
+    ['services/job-tracker/core/admit/a.ts', "import type { x } from '../../wire-tracker.js';"],
     ['services/job-tracker/unlisted/a.ts', "import { x } from '../store/page.js';"],
   ],
   'each outside package stays in the folder that wraps it': [
@@ -46,7 +47,7 @@ const violations: Record<string, [path: string, source: string][]> = {
     ['shared/log/a.ts', "import { performance } from 'node:perf_hooks';"],
   ],
   'code reads the cause of an end, not its message': [
-    ['services/job-tracker/queue/a.ts', 'const x = row.message.startsWith(prefix);'],
+    ['services/job-tracker/core/queue/a.ts', 'const x = row.message.startsWith(prefix);'],
     ['services/task-tracker/a.ts', "const x = part.message === 'skipped';"],
     ['shared/workflow/a.ts', 'const x = result.includes(text);'],
     ['shared/workflow/a.ts', 'const x = /^timed out/.test(run.message);'],

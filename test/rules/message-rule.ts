@@ -8,7 +8,7 @@ const exceptions: Record<string, string[]> = {
   'shortens, groups or hides text that is shown to people': [
     'shared/job/failure-output.ts',
     'shared/problems/common-text.ts',
-    'services/job-tracker/status/instance-views.ts',
+    'services/job-tracker/core/reads/instance-views.ts',
     'services/cli/runs/wait-reporter.ts',
     'services/console/web/components/timeline.tsx',
     'services/console/web/workflow/run-steps.tsx',
@@ -17,7 +17,7 @@ const exceptions: Record<string, string[]> = {
     'services/cli/job-input/yaml/locate-error.ts',
     'services/console/web/catalog/entry-draft.ts',
     'services/console/web/forms/problems.ts',
-    'services/job-tracker/channels/send-mail.ts',
+    'services/job-tracker/operations/alerts/channels/send-mail.ts',
     'services/xxl-bridge/remote-run.ts',
     'shared/access/call-records.ts',
     'shared/grpc/listen.ts',

@@ -33,7 +33,7 @@ const packageOwners: Record<string, string[]> = {
   ],
   mysql2: ['services/job-client/relay/database/drivers.ts'],
   'node-zookeeper-client': ['shared/registry/registries/zookeeper/'],
-  nodemailer: ['services/job-tracker/channels/'],
+  nodemailer: ['services/job-tracker/operations/alerts/channels/'],
   tar: ['services/task-tracker/built-in/archives/'],
   pino: ['shared/log/'],
   commander: ['services/cli/'],
@@ -46,57 +46,41 @@ const packageOwners: Record<string, string[]> = {
   preact: ['services/console/web/'],
 };
 
-/** The folders of the JobTracker, from the top down. A folder imports only those after it. */
+const within = (wing: string, folders: string): string[] => folders.split(' ').map((folder) => `${wing}/${folder}`);
+
+/** The wings of the JobTracker, and the folders of three of them, from the top down. Each imports only those after it. */
 const trackerLayers: readonly string[] = [
   'rpc',
-  // Requests of users.
-  'audit',
-  'users',
-  // Problems, and the notices about them.
-  'alerts',
-  'channels',
-  'problems',
-  // Changes and lists.
-  'erase',
-  'catalog',
-  'rerun/requests',
-  'manage',
-  'statistics',
-  'status',
-  // The life of a job.
-  'recover',
-  'admit',
-  'complete',
-  'schedule',
-  'dispatch',
-  'masters',
-  'feedback',
-  'membership',
-  'lead',
-  // Reads of the runs that a rerun repeats.
-  'rerun/history',
-  // The owner's memory, and the database.
-  'queue',
+  'access',
+  ...within('operations', 'alerts problems statistics status'),
+  ...within('features', 'reruns definitions durable-steps erasure schedules waiting shards failure-handlers'),
+  ...within('core', 'reads recover admit complete feedback dispatch history ownership queue'),
+  'cluster',
   'store',
 ];
 /** Imports of types against that order, with the reason. */
 const upwardImports: Record<string, string> = {
-  'queue/follow-commits.ts > dispatch/reservation.ts': 'a committed start is handed back with its reservation',
-  'queue/follow-commits.ts > statistics/run-counter.ts': 'runs are counted where their commits arrive',
-  'complete/followers.ts > manage/schedules/schedule-control.ts': 'a follower is triggered as a user would trigger it',
+  'core/queue/follow-commits.ts > core/dispatch/reservation.ts':
+    'a committed start is handed back with its reservation',
 };
 const tracker = 'services/job-tracker/';
 
+/** A file directly in a wing wires it, and so ranks with the first folder of that wing. */
+function layerOf(path: string): number {
+  const [wing, ...rest] = path.split('/');
+  return trackerLayers.findIndex((layer) =>
+    rest.length === 1 ? layer.split('/')[0] === wing : path.startsWith(`${layer}/`),
+  );
+}
+
 function isUpward(from: string, to: string, typeOnly: boolean): boolean {
   const [importer = '', imported = ''] = [from, to].map((path) => path.slice(tracker.length));
-  // The files beside the folders wire them together.
+  // The files beside the wings wire them together.
   if (!to.startsWith(tracker) || !importer.includes('/')) return false;
-  if (!imported.includes('/')) return !importer.startsWith('rpc/');
+  if (!imported.includes('/'))
+    return !importer.startsWith('rpc/') && !(importer.endsWith('/wire.ts') && imported === 'tracker-ports.ts');
   if (typeOnly && `${importer} > ${imported}` in upwardImports) return false;
-  const [above = -1, below = -1] = [importer, imported].map((path) =>
-    trackerLayers.findIndex((layer) => path.startsWith(`${layer}/`)),
-  );
-  return above === -1 || below < above;
+  return layerOf(importer) === -1 || layerOf(imported) < layerOf(importer);
 }
 
 /** This file ends the timers of the library that it wraps, but starts none. */
@@ -131,8 +115,8 @@ const wordOwners: { pattern: RegExp; what: string; owners: string[] }[] = [
       'services/job-client/results/result-receiver.ts',
       'services/job-client/submit/test-time.ts',
       'services/job-tracker/app.ts',
-      'services/job-tracker/dispatch/leases.ts',
-      'services/job-tracker/feedback/feedback-delivery.ts',
+      'services/job-tracker/core/dispatch/polling/leases.ts',
+      'services/job-tracker/core/feedback/feedback-delivery.ts',
       'services/job-tracker/wire-tracker.ts',
       'services/task-tracker/coordinated-groups.ts',
       'services/task-tracker/run/kept-ending.ts',

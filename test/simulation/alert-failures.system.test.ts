@@ -1,7 +1,7 @@
 /** A problem about failures ends when none of them is open, and its last notice says why. */
 import { expect, it } from 'vitest';
-import { dismissFailures } from '../../services/job-tracker/problems/dismiss-failures.js';
-import { rerunMany } from '../../services/job-tracker/rerun/requests/rerun-many.js';
+import { dismissFailures } from '../../services/job-tracker/operations/problems/dismiss-failures.js';
+import { rerunMany } from '../../services/job-tracker/features/reruns/rerun-many.js';
 import type { DismissFailuresRequest } from '../../shared/grpc/generated/lts/v1/DismissFailuresRequest.js';
 import { received } from '../kit/received.js';
 import { AlertFixture, minute } from './alert-fixture.js';

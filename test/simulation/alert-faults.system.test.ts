@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { failedStates } from '../../services/job-tracker/status/failure-cause.js';
+import { failedStates } from '../../services/job-tracker/core/reads/failure-cause.js';
 import { sized } from '../kit/sized.js';
 import { AlertFixture, minute } from './alert-fixture.js';
 import { Faults } from './faults.js';

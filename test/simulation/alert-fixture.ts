@@ -1,5 +1,5 @@
-import type { Notice } from '../../services/job-tracker/channels/notice.js';
-import { isListed, type ShownProblem } from '../../services/job-tracker/problems/overview.js';
+import type { Notice } from '../../services/job-tracker/operations/alerts/channels/notice.js';
+import { isListed, type ShownProblem } from '../../services/job-tracker/operations/problems/overview.js';
 import { checkedEntry } from '../../shared/catalog/entries.js';
 import type { KindName } from '../../shared/catalog/kind.js';
 import { kindNamed } from '../../shared/catalog/kinds.js';

@@ -1,8 +1,8 @@
 /** A failed period is told once, and ends only with its own success or a dismissal. */
 import { expect, it, vi } from 'vitest';
-import { dueItems, markOf, nextItems, withTold } from '../../services/job-tracker/alerts/due-items.js';
-import { endsReports } from '../../services/job-tracker/problems/documents.js';
-import { dismissPeriods } from '../../services/job-tracker/problems/period-requests.js';
+import { dueItems, markOf, nextItems, withTold } from '../../services/job-tracker/operations/alerts/due-items.js';
+import { endsReports } from '../../services/job-tracker/operations/problems/documents.js';
+import { dismissPeriods } from '../../services/job-tracker/operations/problems/period-requests.js';
 import { AlertFixture, minute } from './alert-fixture.js';
 import type { SimTracker } from './sim-tracker.js';
 

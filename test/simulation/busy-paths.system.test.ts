@@ -1,6 +1,6 @@
 /** The paths that only a busy tracker takes. */
 import { afterAll, beforeEach, expect, it, vi } from 'vitest';
-import type { WorkerSession } from '../../services/job-tracker/dispatch/worker-session.js';
+import type { WorkerSession } from '../../services/job-tracker/core/dispatch/worker-session.js';
 import type { FeedbackRow } from '../../services/job-tracker/store/log-and-feedback-rows.js';
 import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import type { SubmitResult } from '../../shared/grpc/generated/lts/v1/SubmitResult.js';

@@ -1,6 +1,6 @@
 /** Calendars in a cluster of three trackers. The simulation begins on Friday, 15 January 2027, at 08:00 UTC. */
 import { expect, it } from 'vitest';
-import { explainTarget } from '../../services/job-tracker/status/explain/explain-instance.js';
+import { explainTarget } from '../../services/job-tracker/operations/status/explain/explain-instance.js';
 import { timeOf } from '../../services/job-tracker/store/task-key.js';
 import { AlertFixture, minute } from './alert-fixture.js';
 import { epochMs } from './node-clock.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { callOwner } from '../../services/job-client/discover/call-owner.js';
-import { explainTarget } from '../../services/job-tracker/status/explain/explain-instance.js';
+import { explainTarget } from '../../services/job-tracker/operations/status/explain/explain-instance.js';
 import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
 import { AlertFixture, minute } from './alert-fixture.js';
 import type { SimJob } from './jobs.js';

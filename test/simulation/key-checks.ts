@@ -1,4 +1,4 @@
-import { isStuck } from '../../services/job-tracker/recover/check-keys.js';
+import { isStuck } from '../../services/job-tracker/core/recover/check-keys.js';
 import { allKeys, heldByKeyUntil, type KeyLimits, mainKeyOf } from '../../services/job-tracker/store/key-store.js';
 import type { Outcome, Transition } from '../../services/job-tracker/store/transitions.js';
 import { Random } from './random.js';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { runNow } from '../../services/job-tracker/manage/run-now.js';
-import { explainTarget } from '../../services/job-tracker/status/explain/explain-instance.js';
+import { runNow } from '../../services/job-tracker/operations/status/run-now.js';
+import { explainTarget } from '../../services/job-tracker/operations/status/explain/explain-instance.js';
 import type { LimitChange } from '../../services/job-tracker/store/group-limits.js';
 import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';

@@ -1,7 +1,7 @@
 import type { LimitChange } from '../../services/job-tracker/store/group-limits.js';
 import { allKeys, hasLimits, type KeyLimitChange } from '../../services/job-tracker/store/key-store.js';
-import { runNow } from '../../services/job-tracker/manage/run-now.js';
-import { signalJob } from '../../services/job-tracker/manage/run-state.js';
+import { runNow } from '../../services/job-tracker/operations/status/run-now.js';
+import { signalJob } from '../../services/job-tracker/features/waiting/run-state.js';
 import { simKeys } from './key-checks.js';
 import type { Random } from './random.js';
 import type { SimTracker } from './sim-tracker.js';

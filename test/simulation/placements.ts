@@ -1,4 +1,4 @@
-import { mayRun } from '../../services/job-tracker/dispatch/choose-worker.js';
+import { mayRun } from '../../services/job-tracker/core/dispatch/choose-worker.js';
 import type { CommitBatch } from '../../services/job-tracker/store/queue-store.js';
 import type { Outcome } from '../../services/job-tracker/store/transitions.js';
 import type { Placement } from '../../shared/grpc/generated/lts/v1/Placement.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { callOwner } from '../../services/job-client/discover/call-owner.js';
-import { type PollRequest, pollLimits } from '../../services/job-tracker/dispatch/polling-workers.js';
+import { type PollRequest, pollLimits } from '../../services/job-tracker/core/dispatch/polling/polling-workers.js';
 import type { Task__Output as Task } from '../../shared/grpc/generated/lts/v1/Task.js';
 import type { RequestOf, ResponseOf, UnaryName } from '../../shared/grpc/methods.js';
 import { sized } from '../kit/sized.js';

@@ -1,6 +1,6 @@
 /** Resources on the played clock. The first worker offers cpu=2,gpu=1, the second cpu=1.5. */
 import { describe, expect, it } from 'vitest';
-import { explainTarget } from '../../services/job-tracker/status/explain/explain-instance.js';
+import { explainTarget } from '../../services/job-tracker/operations/status/explain/explain-instance.js';
 import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
 import { AlertFixture, minute } from './alert-fixture.js';
 import type { Settings } from './settings.js';

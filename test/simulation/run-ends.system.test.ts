@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest';
-import { getInstance } from '../../services/job-tracker/status/find-instance.js';
+import { getInstance } from '../../services/job-tracker/core/reads/find-instance.js';
 import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
 import type { Instance } from '../../shared/grpc/generated/lts/v1/Instance.js';
 import { AlertFixture } from './alert-fixture.js';

@@ -1,4 +1,4 @@
-import type { TestSizes } from '../../services/job-tracker/queue/owned-groups.js';
+import type { TestSizes } from '../../services/job-tracker/core/queue/owned-groups.js';
 import { Random } from './random.js';
 
 /** The settings of a run, chosen by the seed. Times are milliseconds of virtual time. */

@@ -1,5 +1,5 @@
-import { decodeAssignment } from '../../services/job-tracker/lead/assignment-codec.js';
-import { ClusterView } from '../../services/job-tracker/lead/cluster-view.js';
+import { decodeAssignment } from '../../services/job-tracker/cluster/assignment-codec.js';
+import { ClusterView } from '../../services/job-tracker/cluster/cluster-view.js';
 import type { Router } from '../../services/job-client/discover/router.js';
 import { Routes } from '../../shared/discovery/routes.js';
 import type { ClusterMap__Output } from '../../shared/grpc/generated/lts/v1/ClusterMap.js';

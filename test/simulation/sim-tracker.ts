@@ -1,4 +1,4 @@
-import type { RawTask, RawWorkResponse } from '../../services/job-tracker/dispatch/worker-session.js';
+import type { RawTask, RawWorkResponse } from '../../services/job-tracker/core/dispatch/worker-session.js';
 import { adminService } from '../../services/job-tracker/rpc/admin-service.js';
 import { feedbackService } from '../../services/job-tracker/rpc/feedback-service.js';
 import { jobService } from '../../services/job-tracker/rpc/job-service.js';

@@ -3,11 +3,11 @@ import { beforeEach, expect, it } from 'vitest';
 import type { Requester } from '../../shared/access/passed-caller.js';
 import { toLtsError } from '../../shared/errors/lts-error.js';
 import { silentLogger } from '../../shared/log/logger.js';
-import { LoginKeys } from '../../services/job-tracker/users/login-keys.js';
-import { PasswordCheck } from '../../services/job-tracker/users/password-check.js';
-import { Passwords } from '../../services/job-tracker/users/passwords.js';
-import { UserAccounts } from '../../services/job-tracker/users/user-accounts.js';
-import { Sessions } from '../../services/job-tracker/users/sessions.js';
+import { LoginKeys } from '../../services/job-tracker/access/users/login-keys.js';
+import { PasswordCheck } from '../../services/job-tracker/access/users/password-check.js';
+import { Passwords } from '../../services/job-tracker/access/users/passwords.js';
+import { UserAccounts } from '../../services/job-tracker/access/users/user-accounts.js';
+import { Sessions } from '../../services/job-tracker/access/users/sessions.js';
 import { VirtualClock } from '../kit/virtual-clock.js';
 import { MemoryUsers, userStoreOf } from './store/memory-users.js';
 

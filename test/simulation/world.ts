@@ -1,5 +1,5 @@
-import type { SendNotice } from '../../services/job-tracker/channels/notice.js';
-import type { DrainedNode } from '../../services/job-tracker/lead/drained-nodes.js';
+import type { SendNotice } from '../../services/job-tracker/operations/alerts/channels/notice.js';
+import type { DrainedNode } from '../../services/job-tracker/cluster/drained-nodes.js';
 import { idGenerator } from '../../shared/ids.js';
 import type { Logger } from '../../shared/log/logger.js';
 import { LocalRegistryHub } from '../../shared/registry/registries/local-hub.js';

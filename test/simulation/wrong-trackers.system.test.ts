@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { clusterStatus } from '../../services/job-tracker/status/cluster-status.js';
+import { clusterStatus } from '../../services/job-tracker/operations/status/cluster-status.js';
 import { sized } from '../kit/sized.js';
 import { AlertFixture, minute } from './alert-fixture.js';
 import { firstSeedWithWrongTrackers } from './settings.js';

@@ -3,8 +3,8 @@ import { WallClock } from './node-clock.js';
 import { type Mistakes, SimTracker } from './sim-tracker.js';
 import { MemoryDatabase } from './store/memory-database.js';
 import type { World } from './world.js';
-import { adoptionBody, adoptionEntry } from '../../services/job-tracker/store/adoption.js';
-import { adoptStore } from '../../services/job-tracker/lead/adopt-store.js';
+import { adoptionBody, adoptionEntry } from '../../services/job-tracker/store/catalog/adoption.js';
+import { adoptStore } from '../../services/job-tracker/cluster/adopt-store.js';
 import { LocalRegistry } from '../../shared/registry/registries/local.js';
 
 const wrongNodeId = 'tracker-4';

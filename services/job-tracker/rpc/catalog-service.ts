@@ -2,8 +2,8 @@ import type { UntypedHandleCall } from '@grpc/grpc-js';
 import { rightsOf } from '../../../shared/access/passed-caller.js';
 import type { Handlers } from '../../../shared/grpc/handlers.js';
 import { unaryHandlers } from '../../../shared/grpc/unary-handlers.js';
-import type { CatalogRequests } from '../catalog/catalog-requests.js';
-import type { Ownership } from '../lead/ownership.js';
+import type { CatalogRequests } from '../features/definitions/catalog-requests.js';
+import type { Ownership } from '../core/ownership/ownership.js';
 
 export interface CatalogDeps {
   ownership: Pick<Ownership, 'requireAccepting'>;

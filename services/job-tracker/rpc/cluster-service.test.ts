@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { Handlers } from '../../../shared/grpc/handlers.js';
 import { silentLogger } from '../../../shared/log/logger.js';
 import { VirtualClock } from '../../../test/kit/virtual-clock.js';
-import { ClusterView } from '../lead/cluster-view.js';
+import { ClusterView } from '../cluster/cluster-view.js';
 import { clusterService } from './cluster-service.js';
 
 it('sends the map again when nothing changes for long, until the watcher leaves', async () => {

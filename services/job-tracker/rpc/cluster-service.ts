@@ -5,8 +5,8 @@ import type { WatchClusterResponse } from '../../../shared/grpc/generated/lts/v1
 import { failStream, type Handlers } from '../../../shared/grpc/handlers.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock, Timer } from '../../../shared/time/clock.js';
-import type { ClusterView } from '../lead/cluster-view.js';
-import type { Membership } from '../membership/membership.js';
+import type { ClusterView } from '../cluster/cluster-view.js';
+import type { Membership } from '../cluster/membership/membership.js';
 
 /** Interval between repeated maps. Proxies close silent streams, HAProxy after 50 s in its examples. */
 const keepAliveMs = 20_000;

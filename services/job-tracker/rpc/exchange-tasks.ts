@@ -9,7 +9,7 @@ import type { ExtendTaskRequest__Output } from '../../../shared/grpc/generated/l
 import type { TakeTasksRequest__Output } from '../../../shared/grpc/generated/lts/v1/TakeTasksRequest.js';
 import { refuse } from '../../../shared/job/field-checks.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import type { RawTask } from '../dispatch/worker-session.js';
+import type { RawTask } from '../core/dispatch/worker-session.js';
 
 /** The single calls by which a worker that polls reports on an attempt. */
 export interface Reports {

@@ -6,11 +6,11 @@ import type { WatchFeedbackResponse } from '../../../shared/grpc/generated/lts/v
 import { createHandlers } from '../../../shared/grpc/handlers.js';
 import { silentLogger } from '../../../shared/log/logger.js';
 import { VirtualClock } from '../../../test/kit/virtual-clock.js';
-import { ClientMasters } from '../masters/client-masters.js';
-import { FeedbackDelivery } from '../feedback/feedback-delivery.js';
-import type { Ownership } from '../lead/ownership.js';
+import { ClientMasters } from '../core/feedback/client-masters.js';
+import { FeedbackDelivery } from '../core/feedback/feedback-delivery.js';
+import type { Ownership } from '../core/ownership/ownership.js';
 import type { FeedbackRow } from '../store/log-and-feedback-rows.js';
-import { OwnedGroups } from '../queue/owned-groups.js';
+import { OwnedGroups } from '../core/queue/owned-groups.js';
 import { feedbackService } from './feedback-service.js';
 
 const graceMs = 9_000;

@@ -1,7 +1,7 @@
 import type { ServerDuplexStream, UntypedHandleCall } from '@grpc/grpc-js';
 import { unaryHandlers } from '../../../shared/grpc/unary-handlers.js';
-import { ackFeedback } from '../feedback/ack-feedback.js';
-import { type PollDeps, PolledFeedback } from '../feedback/polled-feedback.js';
+import { ackFeedback } from '../core/feedback/ack-feedback.js';
+import { type PollDeps, PolledFeedback } from '../core/feedback/polled-feedback.js';
 import { requireGroup } from '../../../shared/access/group-guard.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { requireReadable } from '../../../shared/grpc/contract.js';
@@ -14,12 +14,12 @@ import { StreamWriter } from '../../../shared/grpc/stream-writer.js';
 import { groupForm } from '../../../shared/job/job-names.js';
 import type { Logger } from '../../../shared/log/logger.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import type { ClientMasters } from '../masters/client-masters.js';
-import type { FeedbackDelivery } from '../feedback/feedback-delivery.js';
-import { toJobResult } from '../status/instance-views.js';
-import type { Receiver } from '../feedback/receiver.js';
-import type { Ownership } from '../lead/ownership.js';
-import { fitText, textLimit } from '../status/fit-texts.js';
+import type { ClientMasters } from '../core/feedback/client-masters.js';
+import type { FeedbackDelivery } from '../core/feedback/feedback-delivery.js';
+import { toJobResult } from '../core/reads/instance-views.js';
+import type { Receiver } from '../core/feedback/receiver.js';
+import type { Ownership } from '../core/ownership/ownership.js';
+import { fitText, textLimit } from '../core/reads/fit-texts.js';
 import type { WithStatus } from '../store/status-store.js';
 
 export interface FeedbackDeps {

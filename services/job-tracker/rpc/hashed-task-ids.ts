@@ -2,7 +2,7 @@
 import type { Handlers } from '../../../shared/grpc/handlers.js';
 import { hashedTaskIds } from '../../../shared/job/names/hashed-names.js';
 import { isTaskId } from '../../../shared/job/names/name-rule.js';
-import { chosenGroups } from '../status/chosen-groups.js';
+import { chosenGroups } from '../core/reads/chosen-groups.js';
 import { newestRuns } from '../store/find-runs.js';
 import type { WithStatus } from '../store/status-store.js';
 

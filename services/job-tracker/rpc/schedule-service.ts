@@ -1,9 +1,14 @@
 import type { UntypedHandleCall } from '@grpc/grpc-js';
-import { runGrid, toRunSummary } from '../rerun/requests/run-grid.js';
-import { listPeriods, readSchedule } from '../rerun/requests/list-periods.js';
-import { skippedTimeOf } from '../schedule/skipped-times.js';
-import { type SkipDeps, skipNextTime } from '../catalog/skip-next-time.js';
-import { type DismissDeps, dismissalOf, dismissPeriods, openPeriodNames } from '../problems/period-requests.js';
+import { runGrid, toRunSummary } from '../features/reruns/run-grid.js';
+import { listPeriods, readSchedule } from '../features/reruns/list-periods.js';
+import { skippedTimeOf } from '../features/schedules/firing/skipped-times.js';
+import { type SkipDeps, skipNextTime } from '../features/schedules/edits/skip-next-time.js';
+import {
+  type DismissDeps,
+  dismissalOf,
+  dismissPeriods,
+  openPeriodNames,
+} from '../operations/problems/period-requests.js';
 import { originOf, startCheckOf } from '../../../shared/access/passed-caller.js';
 import type { CompareScheduleRequest__Output } from '../../../shared/grpc/generated/lts/v1/CompareScheduleRequest.js';
 import type { CompareScheduleResponse } from '../../../shared/grpc/generated/lts/v1/CompareScheduleResponse.js';
@@ -26,29 +31,29 @@ import {
 } from '../../../shared/job/check-schedule-request.js';
 import type { Clock } from '../../../shared/time/clock.js';
 import { textsOf } from '../../../shared/rerun/plan.js';
-import type { AuditTrail } from '../audit/audit-trail.js';
-import { scheduleOwners } from '../catalog/applied.js';
-import type { Definitions } from '../catalog/apply-definitions.js';
-import type { Catalog } from '../catalog/catalog.js';
-import { maxListedIds } from '../manage/cancellation.js';
-import type { Ownership } from '../lead/ownership.js';
-import type { LastRuns } from '../recover/last-runs.js';
+import type { AuditTrail } from '../access/audit/audit-trail.js';
+import { scheduleOwners } from '../features/definitions/applied.js';
+import type { Definitions } from '../features/definitions/apply-definitions.js';
+import type { Catalog } from '../store/catalog/catalog.js';
+import { maxListedIds } from '../core/complete/cancellation.js';
+import type { Ownership } from '../core/ownership/ownership.js';
+import type { LastRuns } from '../features/schedules/upkeep/last-runs.js';
 import type { ScheduleQueries } from '../store/schedule-store.js';
-import { backfill, type BackfillDeps } from '../rerun/requests/backfill.js';
-import { forecastSchedules } from '../status/forecast-schedules.js';
-import { previewCalendar, previewSchedule } from '../schedule/preview-times.js';
-import { findVersion, listVersions } from '../status/schedule-versions.js';
+import { backfill, type BackfillDeps } from '../features/reruns/backfill.js';
+import { forecastSchedules } from '../features/schedules/lists/forecast-schedules.js';
+import { previewCalendar, previewSchedule } from '../features/schedules/firing/preview-times.js';
+import { findVersion, listVersions } from '../features/schedules/lists/schedule-versions.js';
 import type {
   ScheduleControl,
   ScheduleName,
   StartedSchedule,
   StoppedRuns,
-} from '../manage/schedules/schedule-control.js';
-import { listSchedules } from '../status/list-schedules.js';
-import { toLastRun, toPastSchedule, toSchedule } from '../status/schedule-views.js';
+} from '../features/schedules/edits/schedule-control.js';
+import { listSchedules } from '../features/schedules/lists/list-schedules.js';
+import { toLastRun, toPastSchedule, toSchedule } from '../features/schedules/lists/schedule-views.js';
 import type { WithAudit } from '../store/audit-store.js';
 import type { WithStatus } from '../store/status-store.js';
-import { unchangedCalls } from '../audit/unchanged-calls.js';
+import { unchangedCalls } from '../access/audit/unchanged-calls.js';
 
 export interface ScheduleDeps extends BackfillDeps, DismissDeps, SkipDeps {
   schedules: ScheduleControl;

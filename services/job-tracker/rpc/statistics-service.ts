@@ -2,11 +2,11 @@ import type { UntypedHandleCall } from '@grpc/grpc-js';
 import type { Handlers } from '../../../shared/grpc/handlers.js';
 import { unaryHandlers } from '../../../shared/grpc/unary-handlers.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import type { Ownership } from '../lead/ownership.js';
-import { getReruns, type RerunsDeps } from '../statistics/get-reruns.js';
-import { type FailureDeps, listFailures } from '../statistics/list-failures.js';
-import { listTypes } from '../statistics/list-types.js';
-import { getSeries } from '../statistics/series.js';
+import type { Ownership } from '../core/ownership/ownership.js';
+import { getReruns, type RerunsDeps } from '../operations/statistics/get-reruns.js';
+import { type FailureDeps, listFailures } from '../operations/statistics/list-failures.js';
+import { listTypes } from '../operations/statistics/list-types.js';
+import { getSeries } from '../operations/statistics/series.js';
 
 export interface StatisticsDeps extends Omit<FailureDeps, 'store'>, Omit<RerunsDeps, 'store'> {
   store: FailureDeps['store'] & RerunsDeps['store'];

@@ -11,13 +11,19 @@ import { refuse, requestTime, shortText, texts, whole } from '../../../shared/jo
 import { groupCheck, instanceIdCheck } from '../../../shared/job/job-names.js';
 import { resourcesCheck } from '../../../shared/job/resources.js';
 import { maxSleepMs } from '../../../shared/job/run-state.js';
-import { type AttemptName, type AttemptReport, endTask, extendTask, partitionOf } from '../complete/polled-attempts.js';
-import { reportedOutcomes } from '../complete/take-results.js';
-import type { PollingWorkers, PollRequest } from '../dispatch/polling-workers.js';
-import type { RawTask } from '../dispatch/worker-session.js';
-import type { Ownership } from '../lead/ownership.js';
-import { type PolledJournalDeps, PolledJournals } from '../manage/steps/polled-journals.js';
-import type { Releases } from '../statistics/releases.js';
+import {
+  type AttemptName,
+  type AttemptReport,
+  endTask,
+  extendTask,
+  partitionOf,
+} from '../core/complete/polled-attempts.js';
+import { reportedOutcomes } from '../core/complete/take-results.js';
+import type { PollingWorkers, PollRequest } from '../core/dispatch/polling/polling-workers.js';
+import type { RawTask } from '../core/dispatch/worker-session.js';
+import type { Ownership } from '../core/ownership/ownership.js';
+import { type PolledJournalDeps, PolledJournals } from '../features/durable-steps/polled-journals.js';
+import type { Releases } from '../operations/statistics/releases.js';
 import { exchangeTasks, type Reports } from './exchange-tasks.js';
 import { pageSize } from '../../../shared/grpc/pages.js';
 

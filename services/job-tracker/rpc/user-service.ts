@@ -13,13 +13,13 @@ import type { SetUserRequest__Output } from '../../../shared/grpc/generated/lts/
 import type { User } from '../../../shared/grpc/generated/lts/v1/User.js';
 import type { Handlers, IncomingCall } from '../../../shared/grpc/handlers.js';
 import type { MethodsOf } from '../../../shared/grpc/methods.js';
-import type { AuditTrail } from '../audit/audit-trail.js';
-import type { Ownership } from '../lead/ownership.js';
+import type { AuditTrail } from '../access/audit/audit-trail.js';
+import type { Ownership } from '../core/ownership/ownership.js';
 import type { SessionRow, UserRow } from '../store/user-store.js';
-import type { LoginKeys } from '../users/login-keys.js';
-import type { UserAccounts } from '../users/user-accounts.js';
-import type { ProviderLogins } from '../users/provider-logins.js';
-import type { OpenSession, Sessions } from '../users/sessions.js';
+import type { LoginKeys } from '../access/users/login-keys.js';
+import type { UserAccounts } from '../access/users/user-accounts.js';
+import type { ProviderLogins } from '../access/users/provider-logins.js';
+import type { OpenSession, Sessions } from '../access/users/sessions.js';
 import { pageOf } from '../../../shared/grpc/pages.js';
 
 export interface UserDeps {

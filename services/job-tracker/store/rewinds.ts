@@ -11,7 +11,7 @@ export interface Loss {
   isRoutine?: true;
 }
 
-/** The store's record of its last restore or change of server. lead/rewind-watch.ts describes the protocol. */
+/** The store's record of its last restore or change of server. core/ownership/rewind-watch.ts describes the protocol. */
 export interface RewindRecord {
   noticedAt: number;
   lastCommitAt: number;

@@ -1,6 +1,6 @@
 import { type CountedRuns, hourMs, minuteMs } from '../../../services/job-tracker/store/statistics-store.js';
 import type { QueueStore } from '../../../services/job-tracker/store/queue-store.js';
-import { RunCounts } from '../../../services/job-tracker/statistics/run-counts.js';
+import { RunCounts } from '../../../services/job-tracker/operations/statistics/run-counts.js';
 import { systemClock } from '../../../shared/time/clock.js';
 import { history } from '../growth/history.js';
 

@@ -1,5 +1,5 @@
 import type { Browser } from 'playwright-core';
-import { type CounterDeps, RunCounter } from '../../../services/job-tracker/statistics/run-counter.js';
+import { type CounterDeps, RunCounter } from '../../../services/job-tracker/operations/statistics/run-counter.js';
 import { systemClock } from '../../../shared/time/clock.js';
 import { Child } from '../frame/child.js';
 import { storeParent } from '../frame/disk.js';

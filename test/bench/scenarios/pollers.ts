@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { JobClient } from '../../../services/job-client/index.js';
-import { pollLimits } from '../../../services/job-tracker/dispatch/polling-workers.js';
+import { pollLimits } from '../../../services/job-tracker/core/dispatch/polling/polling-workers.js';
 import { TaskTracker } from '../../../services/task-tracker/index.js';
 import { fromGrpcError } from '../../../shared/errors/grpc-status.js';
 import { newId } from '../../../shared/ids.js';

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import { rerunIdOf } from '../../../services/job-tracker/store/rerun-id.js';
-import { OwnedGroups } from '../../../services/job-tracker/queue/owned-groups.js';
+import { OwnedGroups } from '../../../services/job-tracker/core/queue/owned-groups.js';
 import { hourMs, minuteMs } from '../../../services/job-tracker/store/statistics-store.js';
-import { getReruns } from '../../../services/job-tracker/statistics/get-reruns.js';
-import { listFailures } from '../../../services/job-tracker/statistics/list-failures.js';
-import { RunCounts } from '../../../services/job-tracker/statistics/run-counts.js';
-import { Searches } from '../../../services/job-tracker/status/searches.js';
+import { getReruns } from '../../../services/job-tracker/operations/statistics/get-reruns.js';
+import { listFailures } from '../../../services/job-tracker/operations/statistics/list-failures.js';
+import { RunCounts } from '../../../services/job-tracker/operations/statistics/run-counts.js';
+import { Searches } from '../../../services/job-tracker/core/reads/searches.js';
 import { VirtualClock } from '../../kit/virtual-clock.js';
 import { finish, OpenStore, type StoreFixture, t0 } from './fixture.js';
 

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import type { OwnedGroups } from '../../../services/job-tracker/queue/owned-groups.js';
+import type { OwnedGroups } from '../../../services/job-tracker/core/queue/owned-groups.js';
 import type { QueueStore } from '../../../services/job-tracker/store/queue-store.js';
-import { listInstances } from '../../../services/job-tracker/status/list-instances.js';
-import { listSchedules } from '../../../services/job-tracker/status/list-schedules.js';
-import type { SearchClock } from '../../../services/job-tracker/status/paging.js';
+import { listInstances } from '../../../services/job-tracker/operations/status/list-instances.js';
+import { listSchedules } from '../../../services/job-tracker/features/schedules/lists/list-schedules.js';
+import type { SearchClock } from '../../../services/job-tracker/core/reads/paging.js';
 import { received } from '../../kit/received.js';
 import type { ListInstancesRequest } from '../../../shared/grpc/generated/lts/v1/ListInstancesRequest.js';
 import type { ListInstancesResponse } from '../../../shared/grpc/generated/lts/v1/ListInstancesResponse.js';

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import type { Finding } from '../../../services/job-tracker/problems/problem.js';
+import type { Finding } from '../../../services/job-tracker/operations/problems/problem.js';
 import { type NoticeReceiverFixture, startNoticeReceiver } from '../../kit/channels/notice-receiver.js';
 import { sampleChannel } from '../../kit/channels/sample-notice.js';
 import { failing, ToldChannel } from '../../kit/channels/told-channel.js';

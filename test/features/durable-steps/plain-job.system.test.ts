@@ -10,7 +10,8 @@ it('a plain job runs no code for durable steps, replay or reruns', async () => {
   ]);
   const files = stdout.split('\n');
   expect(files).toContain('services/task-tracker/run/run-job.js');
-  expect(files).toContain('services/job-tracker/complete/settle-attempt.js');
-  const foreign = /\/(durable|parts|rerun)\/|journal|replay|batches|hook-mark|kept-ending|polled-parts/;
+  expect(files).toContain('services/job-tracker/core/complete/settle-attempt.js');
+  const foreign =
+    /\/(durable|durable-steps|parts|history|reruns)\/|journal|replay|batches|hook-mark|kept-ending|polled-parts/;
   expect(files.filter((file) => foreign.test(file))).toEqual([]);
 });

@@ -1,6 +1,6 @@
 /** Erasure and the retention of groups, judged by what the stores hold and by the effects of jobs. */
 import { readdirSync, readFileSync } from 'node:fs';
-import { Catalog } from '../../../services/job-tracker/catalog/catalog.js';
+import { Catalog } from '../../../services/job-tracker/store/catalog/catalog.js';
 import { join } from 'node:path';
 import Database from 'better-sqlite3';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { ResultsAck } from '../../../shared/grpc/generated/lts/v1/ResultsAck.js';
 import type { TaskResult__Output } from '../../../shared/grpc/generated/lts/v1/TaskResult.js';
-import { explainInstance } from '../../../services/job-tracker/status/explain/explain-instance.js';
+import { explainInstance } from '../../../services/job-tracker/operations/status/explain/explain-instance.js';
 import { eventually } from '../../kit/eventually.js';
 import { type FakeWorker, RepairFixture } from '../../harness/tracker/repair-fixture.js';
 

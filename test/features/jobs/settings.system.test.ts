@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import { type handleUnaryCall, Server, ServerCredentials } from '@grpc/grpc-js';
 import { expect, it, onTestFinished } from 'vitest';
 import type { JobClient, JobInput } from '../../../services/job-client/index.js';
-import { policyOf } from '../../../services/job-tracker/admit/run-policy.js';
+import { policyOf } from '../../../services/job-tracker/core/admit/run-policy.js';
 import { type RunnerContext, stream } from '../../../services/task-tracker/index.js';
 import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { listQueues } from '../../../services/job-tracker/status/list-queues.js';
+import { listQueues } from '../../../services/job-tracker/operations/status/list-queues.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { checkJob } from '../../../shared/job/check-job.js';

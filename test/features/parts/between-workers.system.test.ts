@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { CancelledRuns } from '../../../services/job-tracker/complete/cancelled-runs.js';
+import { CancelledRuns } from '../../../services/job-tracker/core/complete/cancelled-runs.js';
 import { DoNotRetry, Outcome, RetryLater, type Runner } from '../../../services/task-tracker/index.js';
 import { eventually } from '../../kit/eventually.js';
 import { type Scene, scene, step } from '../../harness/played/scene.js';

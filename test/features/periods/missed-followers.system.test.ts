@@ -1,6 +1,6 @@
 /** A period that a leader has done and its follower has not must stay a problem, whose advice runs it. */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { MissingFollowers } from '../../../services/job-tracker/problems/missing-followers.js';
+import { MissingFollowers } from '../../../services/job-tracker/operations/problems/missing-followers.js';
 import { Office } from '../../harness/played/office.js';
 import { asTaskId } from '../../../shared/job/names/hashed-names.js';
 

@@ -1,6 +1,6 @@
 /** A run that succeeds more than the retention after its submit must end, and start each follower once. */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { ScheduleControl } from '../../../services/job-tracker/manage/schedules/schedule-control.js';
+import { ScheduleControl } from '../../../services/job-tracker/features/schedules/edits/schedule-control.js';
 import { LtsError } from '../../../shared/errors/lts-error.js';
 import { Payouts } from '../../harness/played/payouts.js';
 import { minuteMs } from '../../harness/played/stage.js';

@@ -1,6 +1,6 @@
 /** Different repairs of one failed night, one after the other, must pay each amount once. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { RepairLocks } from '../../../services/job-tracker/rerun/history/repair-locks.js';
+import { RepairLocks } from '../../../services/job-tracker/core/history/repair-locks.js';
 import { derivedId } from '../../../shared/ids.js';
 import { type Payouts, task } from '../../harness/played/payouts.js';
 import { minuteMs } from '../../harness/played/stage.js';

@@ -1,6 +1,6 @@
 /** Data periods and the last runs of rare schedules, on a whole tracker. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { rerunMany } from '../../../services/job-tracker/rerun/requests/rerun-many.js';
+import { rerunMany } from '../../../services/job-tracker/features/reruns/rerun-many.js';
 import type { ScheduleRow } from '../../../services/job-tracker/store/schedule-store.js';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { contract } from '../../../shared/grpc/contract.js';

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { type RerunPage, rerunMany } from '../../../services/job-tracker/rerun/requests/rerun-many.js';
+import { type RerunPage, rerunMany } from '../../../services/job-tracker/features/reruns/rerun-many.js';
 import type { InstanceRow } from '../../../services/job-tracker/store/status-store.js';
 import { contract } from '../../../shared/grpc/contract.js';
 import type {

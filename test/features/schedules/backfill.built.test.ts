@@ -1,7 +1,7 @@
 import { setTimeout } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { backfill } from '../../../services/job-tracker/rerun/requests/backfill.js';
-import { forecastSchedules } from '../../../services/job-tracker/status/forecast-schedules.js';
+import { backfill } from '../../../services/job-tracker/features/reruns/backfill.js';
+import { forecastSchedules } from '../../../services/job-tracker/features/schedules/lists/forecast-schedules.js';
 import type { BackfillScheduleRequest__Output } from '../../../shared/grpc/generated/lts/v1/BackfillScheduleRequest.js';
 import type { BackfillScheduleResponse } from '../../../shared/grpc/generated/lts/v1/BackfillScheduleResponse.js';
 import { minuteMs, ScheduleFixture } from '../../harness/tracker/schedule-fixture.js';

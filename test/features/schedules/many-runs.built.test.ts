@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { checkJob } from '../../../shared/job/check-job.js';
-import { CommitPipeline } from '../../../services/job-tracker/queue/commit-pipeline.js';
+import { CommitPipeline } from '../../../services/job-tracker/core/queue/commit-pipeline.js';
 import type { LoadedPartition } from '../../../services/job-tracker/store/queue-store.js';
 import { eventually } from '../../kit/eventually.js';
 import { ScheduleFixture } from '../../harness/tracker/schedule-fixture.js';

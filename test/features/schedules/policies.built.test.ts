@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { toInstance } from '../../../services/job-tracker/status/instance-views.js';
+import { toInstance } from '../../../services/job-tracker/core/reads/instance-views.js';
 import { minuteMs, ScheduleFixture } from '../../harness/tracker/schedule-fixture.js';
 
 describe('a schedule on a whole tracker', () => {

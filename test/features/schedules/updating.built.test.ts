@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
 import type { ScheduleRow } from '../../../services/job-tracker/store/schedule-store.js';
-import { toSchedule } from '../../../services/job-tracker/status/schedule-views.js';
+import { toSchedule } from '../../../services/job-tracker/features/schedules/lists/schedule-views.js';
 import type { Schedule } from '../../../shared/grpc/generated/lts/v1/Schedule.js';
 import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { checkJobFields } from '../../../shared/job/check-job.js';

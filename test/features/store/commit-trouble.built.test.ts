@@ -1,4 +1,4 @@
-import { clusterStatus } from '../../../services/job-tracker/status/cluster-status.js';
+import { clusterStatus } from '../../../services/job-tracker/operations/status/cluster-status.js';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { CommitFailed } from '../../../services/job-tracker/store/commit-failed.js';
 import { RepairFixture } from '../../harness/tracker/repair-fixture.js';

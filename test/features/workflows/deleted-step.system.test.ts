@@ -5,7 +5,7 @@ import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
 import { newId } from '../../../shared/ids.js';
 import { silentLogger } from '../../../shared/log/logger.js';
 import { planSteps } from '../../../shared/workflow/plan-steps.js';
-import { forgottenId } from '../../../services/job-tracker/admit/check-id.js';
+import { forgottenId } from '../../../services/job-tracker/core/admit/check-id.js';
 import { runElsewhere } from '../../../services/task-tracker/workflow/run-elsewhere.js';
 import type { WorkflowContext } from '../../../services/task-tracker/workflow/run-workflow.js';
 

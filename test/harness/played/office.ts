@@ -1,7 +1,7 @@
 import { Client } from '@grpc/grpc-js';
 import { vi } from 'vitest';
-import { LastRuns } from '../../../services/job-tracker/recover/last-runs.js';
-import { retentionRoundMs } from '../../../services/job-tracker/recover/retention.js';
+import { LastRuns } from '../../../services/job-tracker/features/schedules/upkeep/last-runs.js';
+import { retentionRoundMs } from '../../../services/job-tracker/core/recover/retention.js';
 import { fromGrpcError } from '../../../shared/errors/grpc-status.js';
 import { openClient } from '../../../shared/grpc/channel.js';
 import type { CalendarRule } from '../../../shared/grpc/generated/lts/v1/CalendarRule.js';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { configOf } from '../../../services/embedded/settings.js';
 import { jobTrackerSettings } from '../../../services/job-tracker/config.js';
-import { retentionRoundMs } from '../../../services/job-tracker/recover/retention.js';
+import { retentionRoundMs } from '../../../services/job-tracker/core/recover/retention.js';
 import { serve } from '../../../services/job-tracker/rpc/serve.js';
 import { createPostgresStore } from '../../../services/job-tracker/store/postgres/postgres-store.js';
 import type { QueueStore } from '../../../services/job-tracker/store/queue-store.js';

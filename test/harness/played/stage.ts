@@ -16,7 +16,7 @@ import { silentLogger as log } from '../../../shared/log/logger.js';
 import { TestClock } from '../../../shared/time/test-clock.js';
 import { eventually } from '../../kit/eventually.js';
 import { type PlayedTracker, type Site, startPlayedTracker } from './played-tracker.js';
-import { EarlyErasure } from '../../../services/job-tracker/erase/early-erasure.js';
+import { EarlyErasure } from '../../../services/job-tracker/features/erasure/early-erasure.js';
 
 export const minuteMs = 60_000;
 /** The time at which each stage begins: a second before a year does. */

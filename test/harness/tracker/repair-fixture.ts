@@ -13,11 +13,11 @@ import { systemClock } from '../../../shared/time/clock.js';
 import { reusedThreads } from '../../conformance/store/sqlite/reused-threads.js';
 import { eventually } from '../../kit/eventually.js';
 import { VirtualClock } from '../../kit/virtual-clock.js';
-import type { Worker } from '../../../services/job-tracker/dispatch/worker.js';
-import { type RawWorkResponse, WorkerSession } from '../../../services/job-tracker/dispatch/worker-session.js';
+import type { Worker } from '../../../services/job-tracker/core/dispatch/worker.js';
+import { type RawWorkResponse, WorkerSession } from '../../../services/job-tracker/core/dispatch/worker-session.js';
 import type { QueueStore } from '../../../services/job-tracker/store/queue-store.js';
 import { createSqliteStore } from '../../../services/job-tracker/store/sqlite/sqlite-store.js';
-import { clusterStatus } from '../../../services/job-tracker/status/cluster-status.js';
+import { clusterStatus } from '../../../services/job-tracker/operations/status/cluster-status.js';
 import { Tracker } from '../../../services/job-tracker/tracker.js';
 import type { TrackerDeps } from '../../../services/job-tracker/wire-tracker.js';
 

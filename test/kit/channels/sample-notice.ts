@@ -1,4 +1,4 @@
-import type { Notice, NoticeItem } from '../../../services/job-tracker/channels/notice.js';
+import type { Notice, NoticeItem } from '../../../services/job-tracker/operations/alerts/channels/notice.js';
 import type { Channel__Output } from '../../../shared/grpc/generated/lts/v1/Channel.js';
 
 export const sampleItem = (fields: Partial<NoticeItem> = {}): NoticeItem => ({

@@ -1,14 +1,14 @@
-import { Route } from '../../../services/job-tracker/alerts/routing.js';
+import { Route } from '../../../services/job-tracker/operations/alerts/routing.js';
 import {
   type Channel,
   type ChannelState,
   newState,
   Sender,
-} from '../../../services/job-tracker/alerts/tell-channel.js';
-import { noticeSender } from '../../../services/job-tracker/channels/send-notice.js';
-import type { ShownProblem } from '../../../services/job-tracker/problems/overview.js';
-import { continued, type Finding, type Problem } from '../../../services/job-tracker/problems/problem.js';
-import type { Rule } from '../../../services/job-tracker/problems/rules.js';
+} from '../../../services/job-tracker/operations/alerts/tell-channel.js';
+import { noticeSender } from '../../../services/job-tracker/operations/alerts/channels/send-notice.js';
+import type { ShownProblem } from '../../../services/job-tracker/operations/problems/overview.js';
+import { continued, type Finding, type Problem } from '../../../services/job-tracker/operations/problems/problem.js';
+import type { Rule } from '../../../services/job-tracker/operations/problems/rules.js';
 import { GroupSet } from '../../../shared/access/group-set.js';
 import type { Channel__Output } from '../../../shared/grpc/generated/lts/v1/Channel.js';
 import { newId } from '../../../shared/ids.js';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
 import { unknownField } from '../../../../shared/job/unknown-field.js';
-import { haveSameData } from '../../rerun/history/same-data.js';
+import { haveSameData } from '../../core/history/same-data.js';
 import { erasedColumns } from './erased-columns.js';
 
 const jobWith = (text: string): Buffer => encodeJob({ task_id: 't', node_group: 'g', payload: Buffer.from(text) });

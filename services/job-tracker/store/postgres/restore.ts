@@ -7,7 +7,7 @@ import type { RunStatement } from './connections/ordered-calls.js';
 import { adoptText } from './connections/promotion-note.js';
 import { sqlCodes } from './sql-codes.js';
 import { acceptRewind } from './write-marks.js';
-import { adoptionBody } from '../adoption.js';
+import { adoptionBody } from '../catalog/adoption.js';
 
 const { WAITING, READY, EXECUTING } = sqlCodes;
 

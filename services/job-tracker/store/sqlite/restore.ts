@@ -12,7 +12,7 @@ import {
 } from '../rewinds.js';
 import type { AdoptedStore, AdoptOptions } from '../store-tools.js';
 import { catalogReads, catalogWrites } from './catalog.js';
-import { adoptionBody, adoptionEntry } from '../adoption.js';
+import { adoptionBody, adoptionEntry } from '../catalog/adoption.js';
 
 /** Commits store no time of their own, so this finds the newest time that any has written. */
 const factsSql = `SELECT (SELECT max(epoch) FROM ownership) AS epoch,

@@ -1,0 +1,123 @@
+import { toLtsError } from '../../../../shared/errors/lts-error.js';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
+import { readJob } from '../../../../shared/job/read-job.js';
+import { waitMsOf } from '../../../../shared/job/wait.js';
+import { mistakesOf, refuseMistakes } from '../../../../shared/job/new-input/mistakes.js';
+import type { Clock } from '../../../../shared/time/clock.js';
+import type { Ownership } from '../ownership/ownership.js';
+import type { Backlog } from '../queue/backlog.js';
+import type { GroupQueue, OwnedGroups } from '../queue/owned-groups.js';
+import type { WithStatus } from '../../store/status-store.js';
+import type { Admit } from '../../store/transitions.js';
+import type { AdmitWriter } from './admit-writer.js';
+import { refusal, type Reply } from './answers.js';
+import type { IdCheck } from './check-id.js';
+import type { KnownResults } from '../history/known-result.js';
+import { takeOver } from '../history/take-over.js';
+import { SmallKeys } from './small-keys.js';
+import { type CheckedSubmission, withDefaults } from './submission.js';
+import { countLateArrival, toAdmit } from './to-admit.js';
+
+export interface JobAdmissionDeps {
+  groups: OwnedGroups;
+  ownership: Ownership;
+  backlog: Backlog;
+  store: WithStatus<'findInstance' | 'findKeys'>;
+  checkId: IdCheck;
+  clock: Clock;
+}
+
+export interface NewRerun {
+  id: string;
+  dueAt: number;
+  /** See `Admit.waitsInLine`. */
+  waitsInLine: boolean;
+}
+
+/** Admits single jobs, within the backlog limit of their group. A plain job reaches the pipeline without any wait. */
+export class JobAdmission {
+  readonly #deps: JobAdmissionDeps;
+  readonly #writer: AdmitWriter;
+  readonly #knownResults: KnownResults;
+  readonly #smallKeys: SmallKeys;
+
+  constructor(deps: JobAdmissionDeps, writer: AdmitWriter, knownResults: KnownResults) {
+    this.#deps = deps;
+    this.#writer = writer;
+    this.#knownResults = knownResults;
+    this.#smallKeys = new SmallKeys(deps.store);
+  }
+
+  admit(submission: CheckedSubmission, reply: Reply): void {
+    if (submission.isNew && mistakesOf(submission.job).length > 0) void this.#refuseUnlessResent(submission, reply);
+    else this.#admit(withDefaults(submission), reply);
+  }
+
+  /** A job with mistakes may be stored already, and its caller must not take it for refused. */
+  async #refuseUnlessResent(submission: CheckedSubmission, reply: Reply): Promise<void> {
+    const { job, id } = submission;
+    try {
+      if ((await this.#deps.store.status.findInstance({ id })) === undefined) refuseMistakes(job);
+      this.#admit({ ...submission, partition: this.#deps.ownership.require(job.node_group) }, reply);
+    } catch (error) {
+      reply(refusal(job.instance_id, toLtsError(error)));
+    }
+  }
+
+  #admit({ job, bytes, fromFailStore, isNew, id, partition, now }: CheckedSubmission, reply: Reply): void {
+    const { groups, backlog } = this.#deps;
+    const admit = toAdmit(job, id, bytes, partition, now, fromFailStore);
+    countLateArrival(admit, job.trigger_time);
+    if (isNew && job.warn_other_type) admit.sameTypeOnly = true;
+    const group = groups.group(job.node_group, partition);
+    if (backlog.room(group) > 0) this.#write(group, job, admit, reply);
+    else void this.#admitToFullBacklog(group, job, admit, reply);
+  }
+
+  /** See `Admission.rerun`. Throws LtsError. */
+  admitRerun(bytes: Buffer, { id, dueAt, waitsInLine }: NewRerun, reply: Reply): void {
+    const { groups, ownership, backlog, checkId, clock } = this.#deps;
+    const now = clock.now();
+    const job = readJob(bytes, true);
+    checkId(id, now);
+    const partition = ownership.require(job.node_group);
+    const admit: Admit = {
+      ...toAdmit(job, id, bytes, partition, now, false),
+      dueAt: dueAt + waitMsOf(job),
+      clientId: false,
+      replaceOnExist: false,
+      waitsInLine: waitsInLine || undefined,
+    };
+    const group = groups.group(job.node_group, partition);
+    if (backlog.room(group) <= 0) throw backlog.refusal(group);
+    this.#write(group, job, admit, reply);
+  }
+
+  /** A full backlog still takes a job whose key has few runs, so that one tenant cannot shut out the others. */
+  async #admitToFullBacklog(group: GroupQueue, job: Job__Output, admit: Admit, reply: Reply): Promise<void> {
+    const { backlog } = this.#deps;
+    const { limitKey } = admit.policy;
+    const hasFewRuns =
+      limitKey !== undefined && (await this.#smallKeys.mayAdd(group.name, limitKey).catch(() => false));
+    if (hasFewRuns && this.#writer.isOpen(group) && backlog.hasReserve(group)) this.#write(group, job, admit, reply);
+    else await this.#writer.refuseUnlessStored(group, admit, () => backlog.refusal(group), reply);
+  }
+
+  #write(group: GroupQueue, job: Job__Output, admit: Admit, reply: Reply): void {
+    if (job.repeats === '') this.#writer.write(group, admit, reply);
+    else void this.#writeWithEarlierState(group, job, admit, reply);
+  }
+
+  /** Stores a job with the state of the run that it repeats. During that read it counts against the backlog. */
+  async #writeWithEarlierState(group: GroupQueue, job: Job__Output, admit: Admit, reply: Reply): Promise<void> {
+    try {
+      group.admitting++;
+      const findings = await this.#knownResults.of(job).finally(() => group.admitting--);
+      if (!this.#writer.isOpen(group)) throw this.#deps.ownership.notOwner(group.name);
+      takeOver(admit, findings);
+      this.#writer.write(group, admit, reply);
+    } catch (error) {
+      reply(refusal(admit.id, toLtsError(error)));
+    }
+  }
+}

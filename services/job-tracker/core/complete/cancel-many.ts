@@ -1,0 +1,96 @@
+import { invalidField } from '../../../../shared/errors/lts-error.js';
+import { quoted } from '../../../../shared/errors/quoted.js';
+import type { CancelJobsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/CancelJobsRequest.js';
+import { groupForm } from '../../../../shared/job/job-names.js';
+import { refuseSeconds } from '../../../../shared/job/field-checks.js';
+import type { Clock } from '../../../../shared/time/clock.js';
+import { isHoldPart } from '../../../../shared/workflow/changed-steps.js';
+import type { Ownership } from '../ownership/ownership.js';
+import type { InstanceRow, WithStatus } from '../../store/status-store.js';
+import type { Cancellation } from './cancellation.js';
+import { pageSize } from '../../../../shared/grpc/pages.js';
+
+/** Maximum number of tasks that one call reads. It equals the number that one commit ends. */
+const maxTasks = 1_000;
+/** Form of a page token, which is the key of a task. */
+const tokenForm = /^[^\0]{0,2000}$/;
+
+export interface CancelManyDeps {
+  ownership: Ownership;
+  store: WithStatus<'listLive'>;
+  cancellation: Cancellation;
+  clock: Clock;
+}
+
+/** A page of cancelled jobs, in their new state. */
+export interface CancelledPage {
+  rows: InstanceRow[];
+  nextToken: string;
+}
+
+/**
+ * Runs one step of a cancel by filter. Only the token holds the position, so the next owner of the group can continue,
+ * and a repeated step finds nothing more to cancel.
+ */
+export async function cancelMany(deps: CancelManyDeps, request: CancelJobsRequest__Output): Promise<CancelledPage> {
+  const { node_group: nodeGroup, page_token: token } = request;
+  if (!groupForm.test(nodeGroup))
+    throw invalidField('node_group', `node_group is ${quoted(nodeGroup)}; name the group of the jobs`);
+  const size = pageSize(request.page_size, maxTasks, maxTasks);
+  if (!tokenForm.test(token))
+    throw invalidField('page_token', 'page_token is not from an earlier answer; start without one');
+  const fits = filterOf(request);
+  const partition = deps.ownership.require(nodeGroup);
+  const page = await deps.store.status.listLive(nodeGroup, token, size);
+  // A hold ends with its run. Cancelling it alone would release that run.
+  const found = page.rows.filter((row) => fits(row) && !(row.parent !== undefined && isHoldPart(row.taskId)));
+  const rows = request.dry_run ? found : await cancelAll(deps, partition, found);
+  return { rows, nextToken: page.nextAfter ?? '' };
+}
+
+/** Cancels rows. A job that waits behind another of its task goes first, so that it cannot start in between. */
+async function cancelAll(
+  { cancellation, clock }: CancelManyDeps,
+  partition: number,
+  rows: readonly InstanceRow[],
+): Promise<InstanceRow[]> {
+  const at = clock.now();
+  const done = await Promise.all(
+    rows.toReversed().map(async (row): Promise<InstanceRow[]> => {
+      const { id, nodeGroup } = row;
+      const { cancelled, cancelling } = await cancellation.apply({ kind: 'cancel', partition, nodeGroup, id, at });
+      if (cancelled.length > 0) return [{ ...row, state: 'CANCELLED', endedAt: at }];
+      // Jobs that ended after they were read are left out.
+      return cancelling.length > 0 ? [{ ...row, state: 'CANCELLING' }] : [];
+    }),
+  );
+  return done.toReversed().flat();
+}
+
+const cancellableStates = ['WAITING', 'READY', 'EXECUTING'];
+
+function filterOf({
+  type,
+  states,
+  due_from: from,
+  due_before: before,
+  created_before: createdBefore,
+}: CancelJobsRequest__Output): (row: InstanceRow) => boolean {
+  const named = states.map((state) => String(state).replace('INSTANCE_STATE_', ''));
+  const wrong = named.find((state) => !cancellableStates.includes(state));
+  if (wrong !== undefined)
+    throw invalidField('states', `states has ${quoted(wrong)}; use ${cancellableStates.join(', ')}`);
+  refuseSeconds('due_from', from);
+  refuseSeconds('due_before', before);
+  refuseSeconds('created_before', createdBefore);
+  const wanted = new Set(named.length === 0 ? cancellableStates : named);
+  return (row) => {
+    if (createdBefore !== 0 && row.createdAt >= createdBefore) return false;
+    return (
+      wanted.has(row.state) &&
+      (type === '' || row.type === type) &&
+      row.dueAt >= from &&
+      (before === 0 || row.dueAt < before)
+    );
+  };
+}

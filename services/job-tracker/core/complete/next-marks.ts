@@ -1,0 +1,26 @@
+import type { AttemptOutcome } from '../../store/instance-state.js';
+import type { RunPolicy } from '../../store/queue-rows.js';
+import { type Marks, withMarks } from '../../store/run-marks.js';
+import type { Finish } from '../../store/transitions.js';
+import type { EndHints } from './decide.js';
+
+/** Adds the new policy to a decision of `decide`, if the run continues with other marks. */
+export function withNextMarks(
+  next: Finish['next'],
+  policy: RunPolicy,
+  outcome: AttemptOutcome,
+  hints: EndHints,
+): Finish['next'] {
+  if ('state' in next) return next;
+  const marked = withMarks(policy, changedMarks(policy.marks ?? {}, outcome, hints));
+  return marked === policy ? next : { ...next, policy: marked };
+}
+
+function changedMarks({ unreadBy = [] }: Marks, outcome: AttemptOutcome, hints: EndHints): Marks {
+  if (hints.unreadBy !== undefined) return { unreadBy: [...unreadBy, hints.unreadBy] };
+  const callsRunnerAgain = outcome === 'LATER' || outcome === 'EXCEPTION' || outcome === 'SLEEPS';
+  if (callsRunnerAgain) return { unreadBy: undefined, onlyWaits: undefined };
+  if (!hints.isEndingKept) return { unreadBy: undefined };
+  // The store remembers the deletion of a schedule only for one attempt.
+  return { unreadBy: undefined, onlyWaits: true, ...(hints.scheduleStopped && { isLastWait: true }) };
+}

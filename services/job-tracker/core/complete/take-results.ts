@@ -1,0 +1,223 @@
+import type { ResultRefusal } from '../../../../shared/grpc/generated/lts/v1/ResultRefusal.js';
+import { endCauseOf } from '../../../../shared/job/ends/end-cause.js';
+import type { Results__Output } from '../../../../shared/grpc/generated/lts/v1/Results.js';
+import type { TaskResult__Output } from '../../../../shared/grpc/generated/lts/v1/TaskResult.js';
+import { quoted } from '../../../../shared/errors/quoted.js';
+import { isId } from '../../../../shared/ids.js';
+import { builtInTypes } from '../../../../shared/job/built-in-jobs.js';
+import type { Logger } from '../../../../shared/log/logger.js';
+import { capResult } from '../../../../shared/text/cap-text.js';
+import { isTruncated, sizedMark } from '../../../../shared/text/truncated.js';
+import type { Worker } from '../dispatch/worker.js';
+import type { WorkerDirectory } from '../dispatch/worker-directory.js';
+import type { WorkerSession } from '../dispatch/worker-session.js';
+import type { CommitPipeline } from '../queue/commit-pipeline.js';
+import type { AttemptOutcome } from '../../store/instance-state.js';
+import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
+import type { LostAttempts } from './lost-attempts.js';
+import type { AttemptEnd } from '../../store/transitions.js';
+import { storableTime } from './storable.js';
+import type { AttemptSettlement } from './settle-attempt.js';
+
+/** Outcomes that a worker may report. LOST is not among them, and an unknown outcome counts as an exception. */
+export const reportedOutcomes: ReadonlyMap<unknown, AttemptOutcome> = new Map(
+  (['SUCCESS', 'FAILED', 'LATER', 'EXCEPTION', 'CANCELLED', 'INTERRUPTED', 'SLEEPS'] as const).map((outcome) => [
+    `ATTEMPT_OUTCOME_${outcome}`,
+    outcome,
+  ]),
+);
+
+/** Takes results from workers (step 5). Each frame is acknowledged once all of its results are stored or refused. */
+export class ResultIntake {
+  readonly #groups: OwnedGroups;
+  readonly #pipeline: CommitPipeline;
+  readonly #settlement: AttemptSettlement;
+  readonly #workers: WorkerDirectory;
+  readonly #lost: LostAttempts;
+  readonly #log: Logger;
+
+  constructor(
+    groups: OwnedGroups,
+    pipeline: CommitPipeline,
+    settlement: AttemptSettlement,
+    workers: WorkerDirectory,
+    lost: LostAttempts,
+    log: Logger,
+  ) {
+    this.#groups = groups;
+    this.#pipeline = pipeline;
+    this.#settlement = settlement;
+    this.#workers = workers;
+    this.#lost = lost;
+    this.#log = log;
+  }
+
+  take(worker: Worker, session: WorkerSession, frame: Results__Output): void {
+    const refusals: ResultRefusal[] = [];
+    const count = frame.results.length;
+    let left = count;
+    session.received(count);
+    this.#workers.recordEnded(worker, frame.predecessors);
+    const settle = (result: TaskResult__Output, reason?: ResultRefusal['reason'], message = ''): void => {
+      const { instance_id, attempt } = result;
+      if (reason !== undefined) refusals.push({ instance_id, attempt, reason, message });
+      if (--left > 0) return;
+      session.ack({ sequence: frame.sequence, refusals }, count);
+      this.#workers.touched(session);
+    };
+    if (left === 0) session.ack({ sequence: frame.sequence, refusals }, count);
+    this.#lost.ended(worker.group, frame.ended);
+    for (const sent of frame.results) {
+      // An empty incarnation means the worker's own.
+      const result = sent.incarnation === '' ? { ...sent, incarnation: worker.identity.incarnation } : sent;
+      this.takeOne(worker, result, (reason) => settle(result, reason, this.#wrongIncarnation(worker, result)));
+    }
+    this.#workers.touched(session);
+    // No result of the frame waits for the store, so no commit will write the ack.
+    if (left === 0) session.flush();
+  }
+
+  /**
+   * Detects a worker that reports its own current attempt under another incarnation, which it would repeat forever.
+   * Returns a message for the worker's author, or ''.
+   */
+  #wrongIncarnation(
+    { identity, predecessors, delivers }: Worker,
+    { instance_id: id, attempt, incarnation }: TaskResult__Output,
+  ): string {
+    const execution = this.#groups.executions.get(id);
+    if (execution?.attempt !== attempt || execution.worker.incarnation !== identity.incarnation) return '';
+    if (incarnation === identity.incarnation || predecessors.has(incarnation) || delivers.has(incarnation)) return '';
+    const message = `worker ${identity.nodeId} reports attempt ${attempt} under incarnation ${quoted(incarnation)}, but runs as ${identity.incarnation}: send that, or leave the field empty`;
+    if (execution.refused === '')
+      this.#log.warn('result.odd', { instanceId: id, attempt, worker: identity.nodeId, message });
+    execution.refused = message;
+    return message;
+  }
+
+  /** Takes one result. LOADING tells the worker to keep the result and send it again. */
+  takeOne(worker: Worker, result: TaskResult__Output, settle: (reason?: ResultRefusal['reason']) => void): void {
+    const { instance_id: id } = result;
+    const partition = this.#groups.partitionOf(worker.group);
+    const owned = this.#groups.partitions.get(partition);
+    if (owned === undefined) return settle('REFUSAL_REASON_LOADING');
+    const execution = this.#groups.executions.get(id);
+    if (execution === undefined || !isCurrent(execution, result))
+      return this.takeLate(worker.group, partition, result, settle);
+    const speaks = this.#workers.speaksFor(worker, execution);
+    if (speaks === 'no') return settle('REFUSAL_REASON_UNKNOWN');
+    if (speaks === 'later' || execution.finishing) return settle('REFUSAL_REASON_LOADING');
+    // The inventory decides whether an attempt survives a rewind.
+    if (this.#groups.isInDoubt(execution) && worker.executions.has(execution) && !worker.polls)
+      return settle('REFUSAL_REASON_LOADING');
+    const isUnread = isUnreadable(result) && !execution.cancelling;
+    const hasNextReader = isUnread && this.#workers.ofGroup(worker.group).hasNextReader(execution);
+    // After a takeover, the worker that can read the payload may not have come back yet.
+    if (isUnread && !hasNextReader && this.#workers.masters.settlesInMs(owned) > 0)
+      return settle('REFUSAL_REASON_LOADING');
+    const handsOver = hasNextReader || (isUnread && mayRelyOnNextReader(execution));
+    // The library's coordinator has read its steps. It leaves parts that only record holds and decisions.
+    const partsChecked = execution.type === builtInTypes.workflow && worker.runsWorkflows;
+    let isAnswered = false;
+    // The ack of the whole frame must not wait for the parts of one run.
+    const onDelayed = (): void => {
+      if (!isAnswered) settle('REFUSAL_REASON_LOADING');
+      isAnswered = true;
+    };
+    this.#settlement.finish(
+      execution,
+      endOf(result),
+      {
+        retryAt: this.#workers.clocks.retryAt(worker, result),
+        neverBegan: neverBegan(result),
+        unreadBy: handsOver ? execution.worker.incarnation : undefined,
+        onDelayed,
+        partsChecked,
+      },
+      (applied, error) => {
+        if (isAnswered) return;
+        if (error !== undefined)
+          settle(error.reason === 'NOT_OWNER' ? 'REFUSAL_REASON_NOT_OWNER' : 'REFUSAL_REASON_LOADING');
+        else if (applied) settle();
+        else this.takeLate(worker.group, partition, result, settle);
+      },
+    );
+  }
+
+  /** Records a result whose attempt is over or unknown. A success spares the next attempt: `dispatch/late-result.ts`. */
+  takeLate(
+    nodeGroup: string,
+    partition: number,
+    result: TaskResult__Output,
+    settle: (reason?: ResultRefusal['reason']) => void,
+  ): void {
+    const { instance_id: id, attempt } = result;
+    if (!isId(id)) return settle('REFUSAL_REASON_UNKNOWN');
+    const { outcome, message } = endOf(result);
+    this.#pipeline.add(
+      { kind: 'late', partition, nodeGroup, id, attempt, outcome, message },
+      (late, error) => {
+        if (error !== undefined)
+          return settle(error.reason === 'NOT_OWNER' ? 'REFUSAL_REASON_NOT_OWNER' : 'REFUSAL_REASON_LOADING');
+        const { known } = late;
+        if (known) this.#log.info('run.late', { instanceId: id, attempt, outcome });
+        settle(known ? 'REFUSAL_REASON_STALE' : 'REFUSAL_REASON_UNKNOWN');
+      },
+      undefined,
+      nodeGroup,
+    );
+  }
+}
+
+/** The fence: only the current attempt, from the incarnation that has it, can end a run. */
+function isCurrent(execution: Execution, result: TaskResult__Output): boolean {
+  return execution.attempt === result.attempt && execution.worker.incarnation === result.incarnation;
+}
+
+/** A worker that shuts down returns attempts that it has not begun, without a start time. */
+function neverBegan(result: TaskResult__Output): boolean {
+  return result.outcome === 'ATTEMPT_OUTCOME_INTERRUPTED' && result.started_at === 0;
+}
+
+function isUnreadable({ outcome, end_cause: cause }: TaskResult__Output): boolean {
+  return (
+    cause === 'END_CAUSE_UNREADABLE_PAYLOAD' &&
+    (outcome === 'ATTEMPT_OUTCOME_FAILED' || outcome === 'ATTEMPT_OUTCOME_EXCEPTION')
+  );
+}
+
+/**
+ * A failure handler that was told of a next reader has not called its code for unreadable payloads. If that reader has left,
+ * the run needs another attempt, whose task says that there is none.
+ */
+function mayRelyOnNextReader({ type, toldOfNextReader }: Execution): boolean {
+  return toldOfNextReader ?? type.endsWith('.failed');
+}
+
+function endOf(result: TaskResult__Output): AttemptEnd {
+  const outcome = reportedOutcomes.get(result.outcome);
+  const message =
+    outcome === undefined ? joined(`the worker reported ${nameOf(result.outcome)}`, result.message) : result.message;
+  // Workers in other languages may set the flag alone.
+  const { text, truncated } = capResult(
+    result.truncated && !isTruncated(message) ? message + sizedMark(undefined) : message,
+  );
+  return {
+    outcome: outcome ?? 'EXCEPTION',
+    message: text,
+    endCause: endCauseOf(result),
+    truncated,
+    startedAt: storableTime(result.started_at),
+  };
+}
+
+/** Returns the name of an invalid outcome, for a message. */
+function nameOf(outcome: unknown): string {
+  return outcome === 'ATTEMPT_OUTCOME_UNSPECIFIED'
+    ? 'no outcome: set the field outcome of TaskResult'
+    : `outcome ${String(outcome)}, which workers cannot report or this tracker does not know`;
+}
+
+function joined(first: string, second: string): string {
+  return second === '' ? first : `${first}; ${second}`;
+}

@@ -1,0 +1,330 @@
+import type { Clock } from '../../../../shared/time/clock.js';
+import type { CommitPipeline } from '../queue/commit-pipeline.js';
+import type { FollowCommits } from '../queue/follow-commits.js';
+import { riskOf, type RunAtRisk } from '../queue/loss-risk.js';
+import { busyOf, type Execution, type GroupQueue, type OwnedGroups } from '../queue/owned-groups.js';
+import type { ReadyRow, RunPolicy } from '../../store/queue-rows.js';
+import type { RunState } from '../../store/run-state-store.js';
+import { shiftClaiming } from './claiming-rows.js';
+import type { GroupWorkers } from './group-workers.js';
+import { type LateRunDeps, LateRuns } from './late-runs.js';
+import { hasPlacement, ReadyReads, type ReadyStore } from './ready-reads.js';
+import { Reservation } from './reservation.js';
+import { TaskSender, type TaskSenderDeps } from './task-sender.js';
+import type { WorkerDirectory } from './worker-directory.js';
+import { ruleFor } from '../../store/run-marks.js';
+import { type Demanding, readDemand } from '../../store/demand.js';
+
+export interface DispatcherDeps extends TaskSenderDeps {
+  follow: FollowCommits;
+  store: TaskSenderDeps['store'] & ReadyStore & LateRunDeps['store'];
+  runParts: TaskSenderDeps['runParts'] & {
+    /** Returns a promise if the run of a part must be read before the part may start. */
+    check(place: Pick<Execution, 'partition' | 'nodeGroup'>, policy: RunPolicy): Promise<void> | undefined;
+  };
+  /** Gets the slots that the ready runs of a group have left, for its held admits. */
+  onSlotsLeft: (group: GroupQueue) => void;
+}
+
+/** Pause of a group after the store refused a start. */
+const pauseMs = 500;
+
+/** Interval at which rows aside are tried again, because attempts give way with time. */
+const asideRetryMs = 5_000;
+
+/** Size from which a group is dispatched once for all frames of a turn, because each dispatch looks at every worker. */
+const manyWorkers = 16;
+
+/** Minimum pause of a group that has reached its rate, so that starts are committed together. */
+const minRateWaitMs = 10;
+
+/**
+ * Step 3: gives ready jobs to workers with free slots. Each attempt is stored before its task is sent. Its slot is
+ * reserved before that, so a worker never gets more tasks than it has slots.
+ */
+export class Dispatcher {
+  readonly lateRuns: LateRuns;
+  readonly #groups: OwnedGroups;
+  readonly #workers: WorkerDirectory;
+  readonly #pipeline: CommitPipeline;
+  readonly #follow: FollowCommits;
+  readonly #reads: ReadyReads;
+  readonly #sender: TaskSender;
+  readonly #clock: Clock;
+  readonly #runParts: DispatcherDeps['runParts'];
+  readonly #onSlotsLeft: DispatcherDeps['onSlotsLeft'];
+  readonly #pausedGroups = new Set<string>();
+  /** Large groups whose slots have changed in this turn of the event loop. */
+  readonly #changed = new Set<GroupQueue>();
+  /** Groups with a timer for their rows aside. */
+  readonly #retrying = new Set<GroupQueue>();
+  #stopped = false;
+
+  constructor(deps: DispatcherDeps) {
+    this.#groups = deps.groups;
+    this.#workers = deps.directory;
+    this.#pipeline = deps.pipeline;
+    this.#follow = deps.follow;
+    this.#clock = deps.clock;
+    this.#runParts = deps.runParts;
+    this.#onSlotsLeft = deps.onSlotsLeft;
+    this.#reads = new ReadyReads(deps.groups, deps.store, deps.clock, (group) => this.dispatch(group));
+    this.#sender = new TaskSender(deps);
+    this.lateRuns = new LateRuns(deps);
+  }
+
+  /** Prevents all further starts. */
+  stop(): void {
+    this.#stopped = true;
+  }
+
+  adopted(partition: number): void {
+    for (const group of this.#groups.groups.values()) if (group.partition === partition) this.dispatch(group);
+  }
+
+  /** Dispatches a group whose workers have free slots again. */
+  slotsChanged(nodeGroup: string): void {
+    const group = this.#groups.groups.get(nodeGroup);
+    if (group === undefined || this.#changed.has(group)) return;
+    if (this.#workers.ofGroup(nodeGroup).all.size < manyWorkers) return this.dispatch(group);
+    this.#changed.add(group);
+    this.#clock.soon(() => {
+      this.#changed.delete(group);
+      this.dispatch(group);
+    });
+  }
+
+  /** Starts as many jobs of the group as there are free slots. */
+  dispatch(group: GroupQueue): void {
+    if (this.#stopped || this.#pausedGroups.has(group.name) || !this.#groups.isOpen(group.partition)) return;
+    // The partition was loaded again, and this object belongs to the old load.
+    if (this.#groups.groups.get(group.name) !== group) return;
+    const workers = this.#workers.ofGroup(group.name);
+    for (const worker of workers.resending) {
+      this.#sender.sendAgain(worker);
+      if (worker.resend.length === 0) workers.resending.delete(worker);
+    }
+    const refused = new Set<string>();
+    while (!this.#isAtLimit(group)) {
+      const row = this.#takeRowAside(workers, group) ?? this.#takeStartableRow(workers, group, refused);
+      if (row === undefined) break;
+      const check = this.#runParts.check({ partition: group.partition, nodeGroup: group.name }, row.policy);
+      if (check !== undefined) return this.#putBackAndPause(group, row, (wake) => void check.then(wake));
+      if (this.#endIfLate(group, row)) continue;
+      const reservation = this.#reserveSlot(group, workers, row, row.job?.length ?? group.largeJobBytes);
+      if (reservation !== undefined) {
+        this.#start(group, row, reservation);
+        continue;
+      }
+      if (riskOf(row) === undefined) {
+        // No slot is free for this row.
+        this.putInReadySet(group, row);
+        break;
+      }
+      // This row may share no free worker (separation.ts). It waits aside, so that the rows behind it can start.
+      if (!group.ready.aside.add(row)) return this.putInReadySet(group, row);
+    }
+    this.#reads.refill(group);
+    if (group.held > 0) this.#onSlotsLeft(group);
+    const mayHaveFreeSlot = workers.selective || workers.peek('') !== undefined;
+    if (mayHaveFreeSlot && group.gate.reachedLimit(busyOf(group), this.#clock) === undefined)
+      this.#reads.searchFurther(group, workers);
+  }
+
+  /** Whether the row may have passed its `start_within`. It comes back if it has not. */
+  #endIfLate(group: GroupQueue, row: ReadyRow): boolean {
+    const ending = this.lateRuns.take(group, row);
+    ending?.then(
+      (inTime) => inTime && this.#putBackAndPause(group, inTime, (wake) => wake()),
+      () => this.#putBackAndPause(group, row, (wake) => this.#clock.after(pauseMs, wake, { unref: true })),
+    );
+    return ending !== undefined;
+  }
+
+  /** Takes the first row aside that can start now. These rows go first, because their turn has already come. */
+  #takeRowAside(workers: GroupWorkers, group: GroupQueue): ReadyRow | undefined {
+    const { aside } = group.ready;
+    if (aside.size === 0) {
+      workers.separation.dropClaims();
+      return undefined;
+    }
+    this.#retryLater(group);
+    const row = workers.firstAside(aside.firstRows());
+    if (row !== undefined) aside.remove(row.seq);
+    return row;
+  }
+
+  #retryLater(group: GroupQueue): void {
+    if (this.#retrying.has(group)) return;
+    this.#retrying.add(group);
+    const retry = (): void => {
+      this.#retrying.delete(group);
+      this.dispatch(group);
+    };
+    this.#clock.after(asideRetryMs, retry, { unref: true });
+  }
+
+  /**
+   * Takes the first row in memory that a free worker can start.
+   *
+   * @param refused demands that no worker meets until slots become free
+   */
+  #takeStartableRow(workers: GroupWorkers, { ready }: GroupQueue, refused: Set<string>): ReadyRow | undefined {
+    if (workers.peek('') === undefined) return undefined;
+    const first = ready.first();
+    if (!workers.selective && first !== undefined && !hasPlacement(first)) return ready.shift();
+    if (workers.usage.resources.isOffered) return shiftClaiming(workers, ready);
+    // Many rows have the same demand, so each demand is checked once.
+    const answers = new Map<string, boolean>();
+    const canStart = (demand: string): boolean => {
+      if (refused.has(demand)) return false;
+      const known = answers.get(demand);
+      if (known !== undefined) return known;
+      const job = readDemand(demand);
+      const answer = workers.canStart(job);
+      answers.set(demand, answer);
+      // Each start moves the turn of a key, so others may be able to start afterwards.
+      if (!answer && job.policy.placement?.key === undefined) refused.add(demand);
+      return answer;
+    };
+    const row = some(ready.demands, canStart) ? ready.shiftWhere(canStart) : undefined;
+    return row ?? (ready.further.size > 0 ? ready.further.take(workers.freeDemands(ready.further.known)) : undefined);
+  }
+
+  /**
+   * Reserves a slot for a new run, so that its first attempt can be stored in the same commit.
+   *
+   * @param held number of held admits that go before it
+   */
+  reserve(
+    group: GroupQueue,
+    job: Demanding & RunAtRisk & { policy: Pick<RunPolicy, 'limitKey'> },
+    bytes: number,
+    held = group.held,
+  ): Reservation | undefined {
+    if (
+      group.queuedKeys.has(job.policy.limitKey) ||
+      this.#pausedGroups.has(group.name) ||
+      this.#stopped ||
+      this.#groups.hasHalted(group.name) ||
+      group.gate.reachedLimit(busyOf(group), this.#clock) !== undefined
+    )
+      return undefined;
+    const workers = this.#workers.ofGroup(group.name);
+    // A new job may start before the jobs ahead only if any worker can run any of them, no limit applies, and a free slot
+    // remains for each.
+    const jobsAhead = group.readyCount + group.admitting + held;
+    const mayPass = !workers.selective && !group.gate.isLimited && ruleFor(job.policy) === undefined;
+    if (jobsAhead > 0 && !(mayPass && workers.haveMoreFree(jobsAhead))) return undefined;
+    return this.#reserveSlot(group, workers, job, bytes);
+  }
+
+  /**
+   * Whether each free slot of a group goes to its next job. If not, a job that cannot start may stand before those that
+   * can, and `reserve` refuses them while slots are free.
+   */
+  servesInOrder(group: GroupQueue): boolean {
+    const { selective, differ } = this.#workers.ofGroup(group.name);
+    if (differ || group.ready.aside.size > 0 || group.gate.isLimited || this.#groups.hasHalted(group.name))
+      return false;
+    if (group.readyCount === 0) return true;
+    return !selective && !some(group.ready.demands, (demand) => ruleFor(readDemand(demand).policy) !== undefined);
+  }
+
+  #reserveSlot(
+    group: GroupQueue,
+    workers: GroupWorkers,
+    job: Demanding & RunAtRisk,
+    bytes: number,
+  ): Reservation | undefined {
+    const partition = this.#groups.partitions.get(group.partition);
+    const taken = partition === undefined ? undefined : workers.take(job, riskOf(job));
+    if (partition === undefined || taken?.worker.session === undefined) return undefined;
+    return new Reservation(group, taken, taken.worker.session, bytes, this.#groups.nextFence(partition));
+  }
+
+  /**
+   * Puts a ready row into memory, unless its task is halted because very many of its runs are being ended. Ready rows
+   * carry no task id, so the store is asked for it while a task of the group is halted.
+   */
+  putInReadySet(group: GroupQueue, row: ReadyRow): void {
+    if (!this.#groups.hasHalted(group.name)) return group.ready.insert(row);
+    this.#reads.placeUnlessHalted(group, row);
+  }
+
+  /**
+   * Whether a limit of the group prevents further starts. The end of an attempt, or a timer for the next start, calls
+   * `dispatch` again.
+   */
+  #isAtLimit(group: GroupQueue): boolean {
+    if (group.ready.size + group.ready.further.size + group.ready.aside.size === 0) return false;
+    const { gate } = group;
+    const limit = gate.reachedLimit(busyOf(group), this.#clock);
+    if (limit === 'startsPerSecond') {
+      gate.wake ??= this.#clock.after(
+        Math.max(gate.msToNext(this.#clock), minRateWaitMs),
+        () => {
+          gate.wake = undefined;
+          this.dispatch(group);
+        },
+        { unref: true, exact: true },
+      );
+    }
+    return limit !== undefined;
+  }
+
+  #start(group: GroupQueue, row: ReadyRow, reservation: Reservation): void {
+    const { job } = row;
+    const at = this.#clock.now();
+    this.#pipeline.add(
+      {
+        kind: 'start',
+        partition: group.partition,
+        seq: row.seq,
+        attempt: row.attempts + 1,
+        ...reservation.start,
+        at,
+        wantJob: job === undefined,
+      },
+      (outcome, error) => {
+        const started = outcome?.started === true;
+        reservation.release(started);
+        if (error !== undefined)
+          return this.#putBackAndPause(group, row, (wake) => this.#clock.after(pauseMs, wake, { unref: true }));
+        if (!started) return this.dispatch(group);
+        if (outcome.job !== undefined) estimateLargeJob(group, outcome.job.length);
+        this.#follow.started(group, row, at, reservation, job ?? (outcome.job as Buffer), outcome.runState);
+      },
+      job === undefined ? group.largeJobBytes : undefined,
+      group.name,
+    );
+  }
+
+  /** Sends the task of a stored attempt. */
+  sendTask(execution: Execution, reservation: Reservation, job: Buffer, state?: RunState): void {
+    this.#sender.sendFirst(execution, reservation, job, state);
+  }
+
+  /** Puts a row back, and starts nothing of its group until `wake` is called. */
+  #putBackAndPause(group: GroupQueue, row: ReadyRow, plan: (wake: () => void) => unknown): void {
+    if (this.#groups.groups.get(group.name) !== group) return;
+    this.putInReadySet(group, row);
+    if (this.#pausedGroups.has(group.name)) return;
+    this.#pausedGroups.add(group.name);
+    plan(() => {
+      this.#pausedGroups.delete(group.name);
+      const current = this.#groups.groups.get(group.name);
+      if (current !== undefined) this.dispatch(current);
+    });
+  }
+}
+
+function some(demands: Iterable<string>, accepts: (demand: string) => boolean): boolean {
+  for (const demand of demands) if (accepts(demand)) return true;
+  return false;
+}
+
+/** Estimates the size of large jobs, for which space is reserved. The estimate rises at once and falls slowly. */
+function estimateLargeJob(group: GroupQueue, bytes: number): void {
+  group.largeJobBytes = Math.max(bytes, group.largeJobBytes / 2);
+}

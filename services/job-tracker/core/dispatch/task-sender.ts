@@ -1,0 +1,162 @@
+import { withValidText } from '../../../../shared/job/names/valid-text.js';
+import type { Clock } from '../../../../shared/time/clock.js';
+import { withoutMarks } from '../../../../shared/workflow/replay-mark.js';
+import type { CommitPipeline } from '../queue/commit-pipeline.js';
+import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
+import type { RunState } from '../../store/run-state-store.js';
+import type { WithStatus } from '../../store/status-store.js';
+import { keptEndingFor } from './kept-ending.js';
+import { isTooLate } from './late-runs.js';
+import type { Reservation } from './reservation.js';
+import type { Worker } from './worker.js';
+import type { WorkerDirectory } from './worker-directory.js';
+import type { WorkerSession } from './worker-session.js';
+import { lateResultFor } from './late-result.js';
+import { markTags } from '../../store/run-marks.js';
+
+export interface TaskSenderDeps {
+  groups: OwnedGroups;
+  directory: WorkerDirectory;
+  pipeline: CommitPipeline;
+  store: WithStatus<'listAttempts'>;
+  clock: Clock;
+  runParts: {
+    hasParts(runId: string): boolean;
+    /** Returns a promise if `hasParts` needs a read first. It resolves with false if that read has failed. */
+    findParts(execution: Execution): Promise<boolean> | undefined;
+  };
+  /** Ends an attempt as a success, without its worker. */
+  succeed: (execution: Execution, result: string) => void;
+  /** Returns a promise if the task needs signals from other runs. See `task-signals.ts`. */
+  stateForTask: (execution: Execution, job: Buffer, own?: RunState) => Promise<RunState | undefined> | undefined;
+}
+
+/** The content of a task, besides the facts of its attempt. */
+interface TaskContent {
+  job: Buffer;
+  state: RunState | undefined;
+  /** The result of an earlier attempt, if this one only waits for the parts. */
+  keptEnding?: string | undefined;
+  /** The result that the attempt before has reported late, which makes this one needless. */
+  lateResult?: string | undefined;
+}
+
+/** Pause before a task is tried again whose content could not be read. */
+const pauseAfterFailedReadMs = 500;
+
+/** Sends the tasks of stored attempts to their workers. A task that cannot leave is reported to the directory. */
+export class TaskSender {
+  readonly #deps: TaskSenderDeps;
+
+  constructor(deps: TaskSenderDeps) {
+    this.#deps = deps;
+  }
+
+  /** Sends the task of an attempt that has just been committed. */
+  sendFirst(execution: Execution, { worker, session }: Reservation, job: Buffer, state?: RunState): void {
+    const { directory } = this.#deps;
+    if (worker.hasStray(execution)) directory.giveUp(execution);
+    else if (!session.closed && worker.session === session) this.#send(worker, session, execution, { job, state });
+    else directory.notSent(worker, execution);
+  }
+
+  /** Sends the attempts that the store has given to the worker and the worker does not have. They keep their numbers. */
+  sendAgain(worker: Worker): void {
+    const { groups, directory, pipeline, clock } = this.#deps;
+    const { session } = worker;
+    if (session === undefined) return;
+    while (worker.resend.length > 0 && (worker.ownCredits > 0 || worker.isBlocked)) {
+      const execution = worker.resend.shift() as Execution;
+      // If a commit for an earlier session is about to send it, the outcome of that commit puts it back here if needed.
+      if (!worker.executions.has(execution) || execution.finishing || execution.resending) continue;
+      if (worker.isBlocked || isTooLate(execution, clock)) {
+        directory.giveUp(execution);
+        continue;
+      }
+      execution.resending = true;
+      const bytes = groups.groups.get(execution.nodeGroup)?.largeJobBytes ?? 0;
+      session.reserve(bytes);
+      const { seq, attempt, partition } = execution;
+      const at = clock.now();
+      pipeline.add(
+        { kind: 'reassign', partition, seq, attempt, worker: worker.identity, at },
+        (outcome, error) => {
+          session.unreserve(bytes);
+          execution.resending = false;
+          if (error !== undefined) return directory.ofGroup(worker.group).sendAgain(worker, execution);
+          const { applied, job, runState: state } = outcome;
+          if (!applied) return;
+          execution.assignedAt = at;
+          if (job !== undefined && worker.session === session && !execution.cancelling)
+            this.#send(worker, session, execution, { job, state });
+          else directory.notSent(worker, execution);
+        },
+        bytes,
+        execution.nodeGroup,
+      );
+    }
+  }
+
+  /** Writes a task at once, or after the reads that it needs. A plain job needs none. */
+  #send(worker: Worker, session: WorkerSession, execution: Execution, { job, state }: TaskContent): void {
+    const { groups, directory } = this.#deps;
+    // A worker without this tag would take a mark for a part of the checkpoint.
+    const hidesMarks = state !== undefined && !worker.tags.has(markTags.onlyWaits);
+    const own = { job, state: hidesMarks ? { ...state, checkpoint: withoutMarks(state.checkpoint) } : state };
+    const completing = this.#complete(execution, own);
+    if (completing === undefined) return this.#write(session, execution, own);
+    execution.resending = true;
+    session.reserve(job.length);
+    void completing.then((content) => {
+      session.unreserve(job.length);
+      execution.resending = false;
+      if (groups.executions.get(execution.id) !== execution || execution.finishing) return;
+      if (content?.lateResult !== undefined) this.#deps.succeed(execution, content.lateResult);
+      else if (content !== undefined && !session.closed && worker.session === session && !execution.cancelling)
+        this.#write(session, execution, content);
+      else directory.notSent(worker, execution);
+      directory.flush();
+    });
+  }
+
+  /** Reads what a task still lacks. Returns no promise if it lacks nothing. The promise has no content after a failed read. */
+  #complete(execution: Execution, { job, state }: TaskContent): Promise<TaskContent | undefined> | undefined {
+    const { runParts, stateForTask, store, clock } = this.#deps;
+    // A later attempt may not add its parts again, so its task must say whether there are any.
+    const partsRead = execution.attempt > 1 ? runParts.findParts(execution) : undefined;
+    const stateRead = stateForTask(execution, job, state);
+    const endingRead = execution.policy.marks?.onlyWaits ? keptEndingFor(store, execution) : undefined;
+    const lateRead = lateResultFor(store, execution);
+    if (!(partsRead ?? stateRead ?? endingRead ?? lateRead)) return undefined;
+    return Promise.all([partsRead ?? true, stateRead ?? state, endingRead, lateRead]).then(
+      ([knowsParts, fullState, keptEnding, lateResult]) =>
+        knowsParts ? { job, state: fullState, keptEnding, lateResult } : undefined,
+      () => clock.sleep(pauseAfterFailedReadMs).then(() => undefined),
+    );
+  }
+
+  #write(session: WorkerSession, execution: Execution, { job, state, keptEnding }: TaskContent): void {
+    const { groups, directory, runParts } = this.#deps;
+    execution.onWorker = true;
+    // A failure handler may have code for a payload that no worker can read.
+    if (execution.type.endsWith('.failed'))
+      execution.toldOfNextReader ||= directory.ofGroup(execution.nodeGroup).hasNextReader(execution);
+    session.task({
+      instance_id: execution.id,
+      attempt: execution.attempt,
+      partition: execution.partition,
+      epoch: groups.partitions.get(execution.partition)?.epoch ?? 0,
+      // Releases up to 0.24.0 have stored broken texts.
+      job: withValidText(job),
+      scheduled_time: execution.policy.rootTime ?? execution.scheduledAt,
+      fencing_token: execution.fence,
+      retry_times: execution.retryTimes,
+      ...(execution.attempt > 1 && runParts.hasParts(execution.id) && { has_parts: true }),
+      ...(state && { run_state: state }),
+      ...(execution.policy.inherited?.withheldCheckpoint && !state?.checkpoint && { withheld_checkpoint: true }),
+      ...(keptEnding !== undefined && { kept_ending: keptEnding }),
+      ...(execution.toldOfNextReader && { has_next_reader: true }),
+    });
+    directory.touched(session);
+  }
+}

@@ -1,0 +1,114 @@
+import { invalidField, LtsError } from '../../../../shared/errors/lts-error.js';
+import { quoted } from '../../../../shared/errors/quoted.js';
+import type { GroupLimits as GroupLimitsView } from '../../../../shared/grpc/generated/lts/v1/GroupLimits.js';
+import type { KeyLimits as KeyLimitsView } from '../../../../shared/grpc/generated/lts/v1/KeyLimits.js';
+import type { SetGroupLimitsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/SetGroupLimitsRequest.js';
+import type { SetKeyLimitsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/SetKeyLimitsRequest.js';
+import { groupCheck, groupForm, requiredKeyCheck } from '../../../../shared/job/job-names.js';
+import { type FieldCheck, whole } from '../../../../shared/job/field-checks.js';
+import { groupLimitChecks, keyLimitChecks, noLimit } from '../../../../shared/job/limit-fields.js';
+import type { GroupQueue } from '../queue/owned-groups.js';
+import { type LimitChange, splitPause, timedPauseEnd, unevenBurstMs } from '../../store/group-limits.js';
+import type { KeyLimitChange, KeyLimits } from '../../store/key-store.js';
+
+/** Returns the members that are not undefined, or undefined if there is none. */
+function given<T extends object>(values: T): { [K in keyof T]?: Exclude<T[K], undefined> } | undefined {
+  const entries = Object.entries(values).filter(([, value]) => value !== undefined);
+  return entries.length === 0 ? undefined : (Object.fromEntries(entries) as never);
+}
+
+/** Converts the limits of a group to their message. Returns undefined if it has none of its own. */
+export function toLimits(group: Pick<GroupQueue, 'gate' | 'keyLimits'> | undefined): GroupLimitsView | undefined {
+  const limits = group?.gate.limits ?? {};
+  const { isPaused, maxRunning } = splitPause(limits);
+  return given({
+    backlog: limits.backlog,
+    max_running: maxRunning,
+    starts_per_second: limits.startsPerSecond,
+    paused: isPaused || undefined,
+    even_starts: limits.burstMs === unevenBurstMs ? false : undefined,
+    key_max_running: group?.keyLimits?.maxRunning,
+    key_starts_per_second: group?.keyLimits?.startsPerSecond,
+    key_in_order: group?.keyLimits?.inOrder,
+    erase_after: limits.eraseAfterMs,
+    keep_for: limits.keepMs,
+    keep_failed_for: limits.keepFailedMs,
+  });
+}
+
+/** Returns the end of a timed pause as a field of a reply. */
+export function pauseEndOf(group: Pick<GroupQueue, 'gate'> | undefined): { paused_until?: number } {
+  return given({ paused_until: group && timedPauseEnd(group.gate.limits) }) ?? {};
+}
+
+/** Converts the limits of a key to their message. Returns undefined if there is none. */
+export function toKeyLimits({ maxRunning, startsPerSecond, inOrder, isPaused }: KeyLimits): KeyLimitsView | undefined {
+  return given({ max_running: maxRunning, starts_per_second: startsPerSecond, in_order: inOrder, paused: isPaused });
+}
+
+/** Converts a request to a change of limits. Throws INVALID_ARGUMENT. */
+export function toLimitChange(
+  { node_group: group, limits, pause_for: pauseMs }: SetGroupLimitsRequest__Output,
+  now: number,
+): LimitChange {
+  if (!groupForm.test(group))
+    throw invalidField('node_group', `node_group is ${quoted(group)}; name the group whose limits to set`);
+  if (pauseMs !== undefined) whole(1, 366 * 86_400_000, ' ms')(pauseMs, 'pause_for');
+  if (pauseMs && limits?.paused === false)
+    throw invalidField('pause_for', 'pause_for contradicts paused: false; leave out one');
+  const change = given({
+    backlog: checked(groupLimitChecks, limits, 'backlog'),
+    maxRunning: checked(groupLimitChecks, limits, 'max_running'),
+    startsPerSecond: checked(groupLimitChecks, limits, 'starts_per_second'),
+    burstMs: limits?.even_starts === undefined ? undefined : limits.even_starts ? null : unevenBurstMs,
+    isPaused: pauseMs ? true : limits?.paused,
+    pausedUntil: pauseMs && now + pauseMs,
+    eraseAfterMs: checked(groupLimitChecks, limits, 'erase_after'),
+    keepMs: checked(groupLimitChecks, limits, 'keep_for'),
+    keepFailedMs: checked(groupLimitChecks, limits, 'keep_failed_for'),
+    keys: given({
+      maxRunning: checked(groupLimitChecks, limits, 'key_max_running'),
+      startsPerSecond: checked(groupLimitChecks, limits, 'key_starts_per_second'),
+      inOrder: trueOrRemoved(limits?.key_in_order),
+    }),
+  });
+  if (change !== undefined) return change;
+  throw new LtsError(
+    'INVALID_ARGUMENT',
+    'limits names no limit; set backlog, max_running, starts_per_second, paused or a limit for each key',
+  );
+}
+
+/** Converts a request to a change of the own limits of a key. Throws INVALID_ARGUMENT. */
+export function toKeyLimitChange(request: SetKeyLimitsRequest__Output): KeyLimitChange {
+  const { limits, clear } = request;
+  groupCheck(request.node_group, 'node_group');
+  requiredKeyCheck(request.limit_key, 'limit_key');
+  const change = given({
+    maxRunning: checked(keyLimitChecks, limits, 'max_running'),
+    startsPerSecond: checked(keyLimitChecks, limits, 'starts_per_second'),
+    inOrder: limits?.in_order,
+    isPaused: trueOrRemoved(limits?.paused),
+  });
+  if (clear) return { maxRunning: null, startsPerSecond: null, inOrder: null, ...change };
+  if (change !== undefined) return change;
+  throw new LtsError(
+    'INVALID_ARGUMENT',
+    'limits names no limit; set max_running, starts_per_second, in_order or paused',
+  );
+}
+
+function trueOrRemoved(flag: boolean | undefined): true | null | undefined {
+  return flag === false ? null : flag;
+}
+
+/** Returns a numeric limit of a request, or null if it is removed. */
+function checked<Name extends string>(
+  checks: Record<Name, FieldCheck>,
+  limits: { [name in NoInfer<Name>]?: unknown } | null,
+  name: NoInfer<Name>,
+): number | null | undefined {
+  const value = limits?.[name];
+  if (value === undefined) return undefined;
+  return value === noLimit ? null : (checks[name](value, `limits.${name}`) as number);
+}

@@ -1,0 +1,35 @@
+import type { Rerun } from '../../../../shared/grpc/generated/lts/v1/Rerun.js';
+import { type PartState, readSteps, type StoredSteps } from '../../../../shared/workflow/changed-steps.js';
+import { partPages } from '../queue/part-pages.js';
+import type { InstanceRow, WithStatus } from '../../store/status-store.js';
+
+/** A part of a workflow. */
+export type StepPart = PartState & { id: string; row: InstanceRow };
+
+/** Reads the steps of a workflow, with the decisions of users about them. */
+export async function storedSteps(
+  store: WithStatus<'listByIds'>,
+  run: Pick<InstanceRow, 'id' | 'nodeGroup'>,
+  rerun: Rerun | null,
+): Promise<StoredSteps<StepPart>> {
+  return readSteps(await stepParts(store, run), rerun);
+}
+
+export async function stepParts(
+  store: WithStatus<'listByIds'>,
+  run: Pick<InstanceRow, 'id' | 'nodeGroup'>,
+): Promise<StepPart[]> {
+  const found: StepPart[] = [];
+  for await (const rows of partPages(store, run))
+    for (const row of rows)
+      found.push({
+        id: row.id,
+        row,
+        state: `INSTANCE_STATE_${row.state}`,
+        message: row.message,
+        end_cause: row.endCause ?? 'END_CAUSE_ORDINARY',
+        ended_at: row.endedAt,
+        job: { task_id: row.taskId },
+      });
+  return found;
+}

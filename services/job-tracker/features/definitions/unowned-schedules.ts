@@ -1,0 +1,70 @@
+/*
+ * Serves `lts apply` without an owner, which creates and changes schedules by calls of its own. A schedule with a count
+ * leaves no trace once it has ended and the retention has passed, so each group has a document with the hashes of such
+ * definitions. The command adds to it after it has applied them, and asks it before it creates one.
+ */
+import { LtsError } from '../../../../shared/errors/lts-error.js';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
+import type { DefinitionChange } from '../../../../shared/grpc/generated/lts/v1/DefinitionChange.js';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
+import type { ReceivedOf } from '../../../../shared/grpc/methods.js';
+import { changeableFields } from '../../../../shared/job/job-fields.js';
+import { planFromText } from '../../../../shared/schedule/schedule-plan.js';
+import { changedJob } from '../schedules/edits/changed-job.js';
+import { changedPlan } from '../schedules/edits/changed-plan.js';
+import type { DocumentKind } from '../../store/catalog/catalog.js';
+import { type DeclaredScheduleDeps, hashOf, refuseCircleAmong, refuseSingleJob } from './declared-schedules.js';
+import { requireRoom } from './entry-borders.js';
+
+/** The hashes of a group by task, oldest first. */
+export const countedEntries: DocumentKind<[taskId: string, hash: string][]> = 'counted';
+/** Limits of the documents, which each tracker keeps in memory. A group forgets its oldest tasks. */
+const [maxTasks, maxEntries] = [10_000, 1_000];
+
+/** Returns for each job what applying it would do, and records the counted ones unless it is a dry run. */
+export async function recordUnowned(
+  deps: DeclaredScheduleDeps,
+  { node_group: nodeGroup, jobs, dry_run: isDryRun }: ReceivedOf<'ScheduleService/ApplyDefinitions'>,
+): Promise<DefinitionChange[]> {
+  const { catalog } = deps;
+  await catalog.refresh();
+  const entry = catalog.documents(countedEntries).get(nodeGroup);
+  const hashes = new Map(entry?.value);
+  const declared = new Map(jobs.map((job) => [job.task_id, job]));
+  if (isDryRun) return Promise.all(jobs.map((job) => forecast(deps, job, declared, hashes)));
+  for (const job of jobs) if (job.repeat_count > 0) hashes.set(job.task_id, hashOf(job));
+  const groups = [...catalog.documents(countedEntries).keys()];
+  if (entry === undefined) requireRoom({ plural: 'groups with counted schedules', maxEntries }, groups, nodeGroup);
+  if ((await catalog.put(countedEntries, nodeGroup, [...hashes].slice(-maxTasks), entry)) === undefined)
+    throw new LtsError('VERSION_CONFLICT', `group ${nodeGroup} was applied by others at the same time; apply again`);
+  return [];
+}
+
+async function forecast(
+  { store, clock }: DeclaredScheduleDeps,
+  job: Job__Output,
+  declared: ReadonlyMap<string, Job__Output>,
+  hashes: ReadonlyMap<string, string>,
+): Promise<DefinitionChange> {
+  const { node_group: nodeGroup, task_id: task } = job;
+  const row = await store.status.findSchedule(nodeGroup, task);
+  const outcome = row ? 'CHANGED' : hashes.get(task) === hashOf(job) ? 'ENDED' : 'CREATED';
+  const change: DefinitionChange = {
+    node_group: nodeGroup,
+    kind: 'schedule',
+    name: task,
+    outcome: `DEFINITION_OUTCOME_${outcome}`,
+  };
+  try {
+    await refuseCircleAmong(store, declared, job);
+    if (row?.job === undefined) await refuseSingleJob(store, job);
+    else {
+      const old = decodeJob(row.job);
+      changedPlan({ row, plan: planFromText(row.plan), job: old }, changedJob(old, job, changeableFields), clock.now());
+    }
+    return change;
+  } catch (error) {
+    if (!(error instanceof LtsError)) throw error;
+    return { ...change, refusal: `${error.reason}: ${error.message}` };
+  }
+}

@@ -1,0 +1,28 @@
+import { lruCache } from '../../../../../shared/lru-cache.js';
+import { planFromText, type SchedulePlan, timetableOf } from '../../../../../shared/schedule/schedule-plan.js';
+import { spreadOf } from '../../../../../shared/schedule/spread.js';
+import type { Timetable } from '../../../../../shared/schedule/timetable.js';
+import type { ScheduleRow } from '../../../store/schedule-store.js';
+import { taskName } from './guarded-runs.js';
+
+/** A parsed plan with its timetable. */
+export interface ReadPlan {
+  plan: SchedulePlan;
+  timetable: Timetable;
+}
+
+/** The parsed plans of schedules in use. */
+export class PlanCache {
+  /** Plans by task, because the text of a plan is a long key. */
+  readonly #plans = lruCache<string, ReadPlan & { text: string }>(20_000);
+
+  of({ plan: text, nodeGroup, taskId }: Pick<ScheduleRow, 'plan' | 'nodeGroup' | 'taskId'>): ReadPlan {
+    const name = taskName(nodeGroup, taskId);
+    const known = this.#plans.get(name);
+    if (known?.text === text) return known;
+    const plan = planFromText(text);
+    const read = { text, plan, timetable: timetableOf(plan, spreadOf(nodeGroup, taskId)) };
+    this.#plans.set(name, read);
+    return read;
+  }
+}

@@ -1,0 +1,67 @@
+import { formatRange } from '../../../../../shared/calendar/day-ranges.js';
+import { OpenTimetable } from '../../../../../shared/calendar/open-timetable.js';
+import { entryNameCheck } from '../../../../../shared/catalog/field-checks.js';
+import type { ReceivedOf, ReplyOf } from '../../../../../shared/grpc/methods.js';
+import { refuse, text } from '../../../../../shared/job/field-checks.js';
+import { calendarPlanOf } from '../../../../../shared/schedule/calendar-plan.js';
+import { formatDate, monthLength, parseDate, toCivilDate } from '../../../../../shared/schedule/civil-date.js';
+import { cron } from '../../../../../shared/schedule/cron.js';
+import { eachFire, type PreviewedFire } from '../../../../../shared/schedule/preview.js';
+import { cronTimes } from '../../../../../shared/schedule/schedule-plan.js';
+import type { Clock } from '../../../../../shared/time/clock.js';
+import { timeSlices } from '../../../../../shared/time/time-slices.js';
+import type { Calendars } from '../calendars/calendars.js';
+
+/** Returns the next times of an expression. */
+export async function previewSchedule(
+  calendars: Calendars,
+  request: ReceivedOf<'ScheduleService/PreviewSchedule'>,
+  clock: Clock,
+): Promise<ReplyOf<'ScheduleService/PreviewSchedule'>> {
+  const { from, count, calendar: use, spread_by: spread } = request;
+  text(512)(spread, 'spread_by');
+  const times = cronTimes(request);
+  const candidates = cron({ ...times, spread });
+  const calendar = use && calendarPlanOf(use, times.zone, times.expression, candidates);
+  const timetable = calendar
+    ? new OpenTimetable(
+        candidates,
+        await calendars.read(calendar.name, userOf(request.namespace, calendar.name)),
+        calendar,
+      )
+    : candidates;
+  const giveWay = timeSlices(clock);
+  const fires: PreviewedFire[] = [];
+  for (const fire of eachFire(timetable, times.zone, from || clock.now(), count || 10)) {
+    fires.push(fire);
+    await giveWay();
+  }
+  return {
+    spread: spread !== '',
+    fire_times: fires.map(({ at }) => at),
+    shifted_fire_times: fires.filter(({ remark }) => remark !== '').map(({ at }) => at),
+  };
+}
+
+/** Returns the days of a month in a calendar. */
+export async function previewCalendar(
+  calendars: Calendars,
+  { name, month, namespace }: ReceivedOf<'ScheduleService/PreviewCalendar'>,
+): Promise<ReplyOf<'ScheduleService/PreviewCalendar'>> {
+  entryNameCheck(name, 'name');
+  const first = parseDate(`${month}-01`) ?? refuse('month', month, 'give a month such as 2026-10');
+  const open = await calendars.read(name, userOf(namespace, name));
+  const date = toCivilDate(first);
+  return {
+    days: Array.from({ length: monthLength(date.year, date.month) }, (_, i) => ({
+      date: formatDate(first + i),
+      open_hours: open.rangesOf(first + i).map(formatRange),
+      notes: open.notesOf(first + i),
+    })),
+  };
+}
+
+/** Returns a name in the namespace for which a preview reads its calendar. */
+function userOf(namespace: string, calendar: string): string {
+  return namespace ? `${namespace}:*` : calendar;
+}

@@ -1,0 +1,16 @@
+import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.js';
+import type { Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.js';
+import type { ScheduleRow } from '../../../store/schedule-store.js';
+import type { WithStatus } from '../../../store/status-store.js';
+
+/** Returns the definition that a schedule had at a time of its life, or undefined for the present one. */
+export async function formerJob(
+  store: WithStatus<'listDefinitions'>,
+  { nodeGroup, taskId, createdAt }: ScheduleRow,
+  time: number,
+): Promise<Job__Output | undefined> {
+  const definitions = createdAt <= time ? [] : await store.status.listDefinitions(nodeGroup, taskId);
+  // A definition that was submitted again unchanged has the time of that submit, so even the first may seem too late.
+  const found = definitions.find((each) => each.createdAt <= time) ?? definitions.at(-1);
+  return found && decodeJob(found.job);
+}

@@ -1,0 +1,83 @@
+/** Problems of a group that its owner sees in memory. */
+import type { Clock } from '../../../../shared/time/clock.js';
+import { formatInstant } from '../../../../shared/problems/problem-texts.js';
+import { roughDuration } from '../../../../shared/time/duration.js';
+import type { GroupWorkers } from '../../core/dispatch/group-workers.js';
+import type { Worker } from '../../core/dispatch/worker.js';
+import { oldestReadyAt } from '../../core/queue/oldest-ready.js';
+import type { GroupQueue } from '../../core/queue/owned-groups.js';
+import { explainSeparation } from '../status/explain/explain-separation.js';
+import { explainReady, holdingLimit } from '../status/explain/explain.js';
+import { stateOf } from '../status/nodes/node-list.js';
+import { splitPause, timedPauseEnd } from '../../store/group-limits.js';
+import type { Finding, Problem } from './problem.js';
+import { ruleFor } from '../../store/run-marks.js';
+
+/** Wait of the oldest ready run from which a group has a problem. */
+const stuckMs = 10_000;
+
+/** The reasons for waiting that no running worker will end. */
+const workerReasons: readonly string[] = [
+  'WAIT_REASON_NO_WORKER',
+  'WAIT_REASON_NO_RUNNER',
+  'WAIT_REASON_WORKERS_DRAINED',
+  'WAIT_REASON_NO_NODE_FITS',
+];
+
+/** @param hasStalled whether all running attempts of the group have */
+export function queueFindings(
+  group: GroupQueue,
+  workers: GroupWorkers,
+  clock: Clock,
+  before: readonly Problem[],
+  hasStalled: boolean,
+): Finding[] {
+  const { name, readyCount: count } = group;
+  const { isPaused, maxRunning } = splitPause(group.gate.limits);
+  const found = waitFindings(group, workers, clock);
+  if (!isPaused && maxRunning !== 0) {
+    const movesAtLimit = !hasStalled && holdingLimit(group, clock)?.reason === 'WAIT_REASON_MAX_RUNNING';
+    return movesAtLimit ? found.filter(({ kind }) => kind !== 'BACKLOG_OLD') : found;
+  }
+  // A pause solves nothing, so open problems stay, muted.
+  const open = found.filter(({ kind }) => before.some((each) => each.kind === kind && each.node_group === name));
+  const pausedUntil = timedPauseEnd(group.gate.limits);
+  const values = pausedUntil ? { paused_until: formatInstant(pausedUntil, '') } : {};
+  return [{ kind: 'PAUSED', node_group: name, count, values }, ...open];
+}
+
+function waitFindings(group: GroupQueue, workers: GroupWorkers, clock: Clock): Finding[] {
+  const { name, readyCount: count } = group;
+  const since = oldestReadyAt(group);
+  if (since === undefined || clock.now() - since <= stuckMs) return [];
+  const [aside] = group.ready.aside.firstRows();
+  const first = group.ready.first() ?? aside;
+  const causes = first && explainReady({ ...first, nodeGroup: name }, ruleFor(first.policy), workers);
+  const { reason = '', message = '' } =
+    causes?.[0] ?? holdingLimit(group, clock) ?? explainSeparation(aside, workers) ?? {};
+  // The rate may have a start left at this moment.
+  if (reason === 'WAIT_REASON_START_RATE' || (reason === '' && group.gate.limits.startsPerSecond !== undefined))
+    return [];
+  const found = {
+    node_group: name,
+    count,
+    cause: message,
+    values: { reason: String(reason) },
+    instance_id: first?.id ?? '',
+  };
+  return [
+    { ...found, kind: 'BACKLOG_OLD', since },
+    ...(workerReasons.includes(String(reason)) ? [{ ...found, kind: 'NO_WORKER' } as const] : []),
+  ];
+}
+
+export function workerFindings(worker: Worker): Finding[] {
+  const state = stateOf(worker);
+  if (state !== 'NODE_STATE_LOST' && state !== 'NODE_STATE_BLOCKED') return [];
+  const blockedMs = worker.session?.blockedMs;
+  const cause =
+    blockedMs === undefined
+      ? 'its connection to the tracker is lost'
+      : `the thread that runs its jobs has been blocked for ${roughDuration(blockedMs)}`;
+  return [{ kind: 'NODE_SICK', node_group: worker.group, subject: worker.identity.nodeId, cause, values: { state } }];
+}

@@ -1,0 +1,118 @@
+/** Joins the documents of all trackers into the problems of the cluster. */
+import { GroupSet } from '../../../../shared/access/group-set.js';
+import type { Problem as ProblemMessage } from '../../../../shared/grpc/generated/lts/v1/Problem.js';
+import { problemKind } from '../../../../shared/problems/problem-kinds.js';
+import { headlineOf } from '../../../../shared/problems/problem-texts.js';
+import type { Catalog } from '../../store/catalog/catalog.js';
+import { type ChannelHealth, channelStates, endsReports, partitionReports, trackerReports } from './documents.js';
+import { keyOf, type Problem, toProblem, worstFirst } from './problem.js';
+
+/** A problem with what the other documents say about it. */
+export interface ShownProblem extends Problem {
+  /** Whether the tracker that found it has not reported lately. The problem then neither begins nor ends. */
+  isStale: boolean;
+  /** Whether it follows from another problem. */
+  isMuted: boolean;
+  silencedUntil: number;
+}
+
+export interface Overview {
+  /** All problems, the worst first, with the muted ones and those that were solved lately. */
+  problems: ShownProblem[];
+  /** The partitions on which their owners have not reported lately. */
+  unknown: number[];
+  isTruncated: boolean;
+}
+
+/** The state of the tracker that asks, which is newer than its document. */
+export interface OwnView {
+  nodeId: string;
+  problems: readonly Problem[];
+  partitions: readonly number[];
+  /** Node id of the owner of each partition. */
+  owners: readonly string[];
+}
+
+/** Age from which the document of a tracker is stale. */
+export const staleAfterMs = 90_000;
+
+export function overviewOf(catalog: Catalog, own: OwnView, now: number): Overview {
+  const reports = [...catalog.documents(trackerReports).values()]
+    .filter(({ name }) => name !== own.nodeId)
+    .map(({ name, value }) => ({
+      ...value,
+      name,
+      isStale: now - value.at > staleAfterMs || (value.partitions.length > 0 && !own.owners.includes(name)),
+    }));
+  const known = new Set([
+    ...own.partitions,
+    ...reports.flatMap(({ name, partitions, isStale }) =>
+      isStale ? [] : partitions.filter((each) => own.owners[each] === name),
+    ),
+  ]);
+  const partitions = [...catalog.documents(partitionReports).values()];
+  const sources = [
+    { problems: [...own.problems, ...failingChannels(catalog)], isStale: false },
+    ...reports,
+    ...partitions.map(({ name, value }) => ({ problems: value.problems, isStale: !known.has(Number(name)) })),
+    ...Array.from(catalog.documents(endsReports).values(), ({ name, value }) => ({
+      problems: [
+        ...value.tallies.filter(({ count }) => count > 0),
+        ...(value.periods ?? []).map(({ problem }) => problem),
+        ...value.deadlines.flatMap(({ problem }) => problem ?? []),
+      ],
+      isStale: !known.has(Number(name)),
+    })),
+  ];
+  // Trackers may see the same problem. A fresh report goes before a stale one, and then the one that has known it longest.
+  const all = sources
+    .flatMap(({ problems, isStale }) => problems.map((problem) => ({ ...problem, isStale })))
+    .toSorted((a, b) => Number(b.isStale) - Number(a.isStale) || b.seenAt - a.seenAt);
+  return {
+    problems: marked([...new Map(all.map((problem) => [keyOf(problem), problem])).values()], catalog, now),
+    unknown: own.owners.flatMap((_, partition) => (known.has(partition) ? [] : [partition])),
+    isTruncated: partitions.some(({ value }) => value.isTruncated),
+  };
+}
+
+function failingChannels(catalog: Catalog): Problem[] {
+  return [...catalog.documents<ChannelHealth>(channelStates).values()].flatMap(({ name, value: { failure } }) =>
+    failure === undefined || !catalog.entries('channel').has(name)
+      ? []
+      : [toProblem({ kind: 'CHANNEL_FAILING', subject: name, cause: failure.error }, failure.since)],
+  );
+}
+
+function marked(problems: readonly (Problem & { isStale: boolean })[], catalog: Catalog, now: number): ShownProblem[] {
+  const muted = new Set(
+    problems.flatMap(({ kind, node_group }) => (problemKind(kind).mutes ?? []).map((each) => `${each} ${node_group}`)),
+  );
+  const isStoreAway = problems.some(({ kind }) => kind === 'STORE_AWAY');
+  const silences = Array.from(catalog.entries('silence').values(), ({ value }) => value)
+    .filter(({ until }) => until > now)
+    .map((silence) => ({ ...silence, groups: new GroupSet([silence.node_group || '*']) }));
+  return problems.toSorted(worstFirst).map((problem) => {
+    const { kind, node_group: group, subject } = problem;
+    const matching = silences.filter(
+      (each) => (each.kind || kind) === kind && (each.subject || subject) === subject && each.groups.has(group),
+    );
+    return {
+      ...problem,
+      isStale: problem.isStale || (isStoreAway && group !== ''),
+      isMuted: muted.has(`${kind} ${group}`),
+      silencedUntil: Math.max(0, ...matching.map(({ until }) => until)),
+    };
+  });
+}
+
+/** Whether a problem belongs into lists and metrics. */
+export function isListed({ kind, solvedAt, isMuted }: ShownProblem): boolean {
+  return solvedAt === 0 && !isMuted && kind !== 'SUCCEEDED';
+}
+
+export function toProblemMessage(problem: ShownProblem): ProblemMessage {
+  const { kind, node_group, subject, severity, since, count, cause, values, instance_id, rule } = problem;
+  const message = headlineOf(problem, 'en') ?? kind;
+  const state = { stale: problem.isStale, silenced_until: problem.silencedUntil };
+  return { kind, node_group, subject, severity, since, count, message, cause, values, instance_id, rule, ...state };
+}

@@ -1,0 +1,71 @@
+import type { Key } from '../../../../../shared/grpc/generated/lts/v1/Key.js';
+import type { ListKeysRequest__Output } from '../../../../../shared/grpc/generated/lts/v1/ListKeysRequest.js';
+import type { ListKeysResponse } from '../../../../../shared/grpc/generated/lts/v1/ListKeysResponse.js';
+import { groupCheck, limitKeyCheck } from '../../../../../shared/job/job-names.js';
+import { maxCountedKeyRuns } from '../../../../../shared/job/limit-fields.js';
+import type { Ownership } from '../../../core/ownership/ownership.js';
+import type { OwnedGroups } from '../../../core/queue/owned-groups.js';
+import {
+  type KeyLimits,
+  type KeyRow,
+  keyTextOf,
+  limitsInForce,
+  mainKeyOf,
+  storedKeyOf,
+} from '../../../store/key-store.js';
+import type { WithStatus } from '../../../store/status-store.js';
+import { toKeyLimits } from '../../../core/reads/limit-views.js';
+
+export interface KeyListDeps {
+  store: WithStatus<'listKeys' | 'findKeys'>;
+  ownership: Pick<Ownership, 'require'>;
+  groups: OwnedGroups;
+}
+
+/** Maximum number of keys from each source of a list. */
+const maxListedKeys = 200;
+
+/** Lists keys of a group. A group may have millions, so only some are compared. */
+export async function listKeys(deps: KeyListDeps, request: ListKeysRequest__Output): Promise<ListKeysResponse> {
+  const { node_group: nodeGroup, limit_key: only, own_limits_only: isPaged, page_token: after } = request;
+  groupCheck(nodeGroup, 'node_group');
+  limitKeyCheck(only, 'limit_key');
+  limitKeyCheck(after, 'page_token');
+  deps.ownership.require(nodeGroup);
+  const { status } = deps.store;
+  const sources =
+    only !== ''
+      ? [[storedKeyOf(only)]]
+      : isPaged
+        ? [await status.listKeys(nodeGroup, 'limits', storedKeyOf(after), maxListedKeys + 1)]
+        : [
+            runningKeys(deps.groups, nodeGroup),
+            await status.listKeys(nodeGroup, 'limits', '', maxListedKeys + 1),
+            await status.listKeys(nodeGroup, 'runs', '', maxListedKeys + 1),
+          ];
+  const names = new Set(sources.flatMap((source) => source.slice(0, maxListedKeys).map(mainKeyOf)));
+  const more = sources.some((source) => source.length > maxListedKeys);
+  const rows = await status.findKeys(nodeGroup, [...names], maxCountedKeyRuns);
+  if (!isPaged) rows.sort((a, b) => b.held - a.held || b.running - a.running || (a.key < b.key ? -1 : 1));
+  const ofAll = deps.groups.groups.get(nodeGroup)?.keyLimits ?? {};
+  const keys = only !== '' && rows.length === 0 ? [{ limit_key: only }] : rows.map((row) => toKey(row, ofAll));
+  return { keys, more, next_page_token: isPaged && more ? keyTextOf(rows.at(-1)?.key ?? '') : '' };
+}
+
+/** Returns the keys that run, then those whose runs are first in the queue. */
+function runningKeys({ executions, groups }: OwnedGroups, nodeGroup: string): string[] {
+  const running = [...executions.values()].filter((execution) => execution.nodeGroup === nodeGroup);
+  const runs = [...running, ...(groups.get(nodeGroup)?.ready.rows() ?? [])];
+  return [...new Set(runs.flatMap(({ policy }) => policy.limitKey ?? []))];
+}
+
+function toKey({ key, running, ready, held, ownLimits }: KeyRow, ofAll: KeyLimits): Key {
+  return {
+    limit_key: keyTextOf(key),
+    running,
+    ready,
+    held,
+    own_limits: toKeyLimits(ownLimits) ?? null,
+    limits: toKeyLimits(limitsInForce(ownLimits, ofAll)) ?? {},
+  };
+}

@@ -1,0 +1,42 @@
+import type { ListQueuesRequest__Output } from '../../../../shared/grpc/generated/lts/v1/ListQueuesRequest.js';
+import type { Queue } from '../../../../shared/grpc/generated/lts/v1/Queue.js';
+import type { WorkerDirectory } from '../../core/dispatch/worker-directory.js';
+import type { UnclaimedFeedback } from '../../core/feedback/unclaimed-feedback.js';
+import type { Ownership } from '../../core/ownership/ownership.js';
+import type { OwnedGroups } from '../../core/queue/owned-groups.js';
+import type { WithStatus } from '../../store/status-store.js';
+import { toQueue } from '../../core/reads/instance-views.js';
+
+export interface QueueDeps {
+  store: WithStatus<'countFeedback' | 'countBackoffs'>;
+  ownership: Pick<Ownership, 'requireAccepting'>;
+  groups: OwnedGroups;
+  directory: WorkerDirectory;
+  unclaimed: UnclaimedFeedback;
+}
+
+/** Lists the queues of every group that has jobs, workers or owed results here. */
+export async function listQueues(
+  { store, ownership, groups, directory, unclaimed }: QueueDeps,
+  { node_group }: ListQueuesRequest__Output,
+): Promise<Queue[]> {
+  ownership.requireAccepting();
+  const feedback = await store.status.countFeedback();
+  const backoffs = new Map((await store.status.countBackoffs()).map(({ nodeGroup, runs }) => [nodeGroup, runs]));
+  const names = new Set([
+    ...groups.groups.keys(),
+    ...feedback.map((row) => row.submitNodeGroup),
+    ...[...directory.all()].map((worker) => worker.group),
+  ]);
+  const wanted = [...names].filter((name) => node_group === '' || name === node_group).sort();
+  return wanted.map((name) => ({
+    ...toQueue(
+      name,
+      groups,
+      directory,
+      feedback.find((row) => row.submitNodeGroup === name),
+      unclaimed.all().find((each) => each.submitNodeGroup === name)?.since,
+    ),
+    ...(backoffs.has(name) && { in_backoff: backoffs.get(name) ?? 0 }),
+  }));
+}
