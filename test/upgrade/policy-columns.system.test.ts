@@ -99,19 +99,17 @@ async function expectTooLateReplaced(open: OpenStore): Promise<void> {
   expect(await open.commit([after(50), after(51)])).toMatchObject([{ result: 'duplicate' }, { result: 'replaced' }]);
 }
 
-async function expectErasedStaysEmpty(open: OpenStore): Promise<void> {
-  const { id } = await runOf(open, 'unnamed-failed');
-  await open.store.appendLogs('work', [{ id, attempt: 1, at: 1, level: 'INFO', text: 'secret', truncated: false }]);
-  await open.one({ kind: 'late', ...inWork(open), id, attempt: 1, outcome: 'SUCCESS', message: 'secret' });
-  expect(await open.store.status.listAttempts(id)).toMatchObject([{ lateOutcome: 'SUCCESS', lateMessage: '' }]);
-  expect((await open.store.status.listLogs(id, 0, 0, 99)).rows.map(({ text }) => text)).not.toContain('secret');
-}
-
 it.each(['sqlite', 'postgres'] as const)('on %s, marks, demands, keys, deadlines and erasures hold', async (kind) => {
   const open = await migrated(kind);
   await expectMarks(open);
   await expectScheduleKeyedAndPlaced(open);
   for (const group of ['work', 'bank']) await expectFoundByDemands(open, group);
   await expectTooLateReplaced(open);
-  await expectErasedStaysEmpty(open);
+
+  // An erased run takes no text that comes late.
+  const { id } = await runOf(open, 'unnamed-failed');
+  await open.store.appendLogs('work', [{ id, attempt: 1, at: 1, level: 'INFO', text: 'secret', truncated: false }]);
+  await open.one({ kind: 'late', ...inWork(open), id, attempt: 1, outcome: 'SUCCESS', message: 'secret' });
+  expect(await open.store.status.listAttempts(id)).toMatchObject([{ lateOutcome: 'SUCCESS', lateMessage: '' }]);
+  expect((await open.store.status.listLogs(id, 0, 0, 99)).rows.map(({ text }) => text)).not.toContain('secret');
 });
