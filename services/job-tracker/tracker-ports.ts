@@ -1,13 +1,14 @@
 import type { ServerAccess } from '../../shared/access/server-access.js';
 import type { LtsError } from '../../shared/errors/lts-error.js';
 import type { Logger } from '../../shared/log/logger.js';
-import type { Registry } from '../../shared/registry/registry.js';
+import type { Member, Registry } from '../../shared/registry/registry.js';
 import type { Clock } from '../../shared/time/clock.js';
 import type { SendNotice } from './operations/alerts/channels/notice.js';
 import type { JobTrackerConfig } from './config.js';
 import type { TestSizes } from './core/queue/owned-groups.js';
 import type { QueueStore } from './store/queue-store.js';
 import type { ProbeAddress } from './cluster/membership/probe-address.js';
+import type { OwnershipEvents } from './core/ownership/ownership-ports.js';
 
 /** Ports and settings of a tracker. */
 export interface TrackerPorts {
@@ -54,4 +55,17 @@ export interface TrackerPorts {
   consoleUrl?: () => string;
   /** Called when the store has failed permanently, so that this process cannot continue. */
   onFailed(error: LtsError): void;
+}
+
+/** Callbacks of a tracker's life cycle for its components. */
+export interface TrackerLife extends OwnershipEvents {
+  /** Returns the member, or undefined until the tracker has joined the election. */
+  member: () => Member | undefined;
+  /** Whether the process with this incarnation is in the registry. */
+  isLive(incarnation: string): boolean;
+  clockJumped(byMs: number): void;
+  /** Called when the store has gone back in time, or may have. */
+  rewound(): void;
+  /** Called when a tracker may have become reachable or unreachable. */
+  membersChanged(): void;
 }

@@ -117,7 +117,7 @@ const wordOwners: { pattern: RegExp; what: string; owners: string[] }[] = [
       'services/job-tracker/app.ts',
       'services/job-tracker/core/dispatch/polling/leases.ts',
       'services/job-tracker/core/feedback/feedback-delivery.ts',
-      'services/job-tracker/wire-tracker.ts',
+      'services/job-tracker/core/wire.ts',
       'services/task-tracker/coordinated-groups.ts',
       'services/task-tracker/run/kept-ending.ts',
       'services/task-tracker/run/run-job.ts',

@@ -4,18 +4,14 @@ import { freshResult, resultTaskOf } from './feedback/fresh-result.js';
 import type { Execution } from './queue/owned-groups.js';
 import type { CommitListener } from './queue/follow-commits.js';
 import { batchOf, isJobPart } from '../../../shared/workflow/batches.js';
-import type { TrackerDeps, Wired } from '../wire-tracker.js';
+import type { CoreCallbacks } from './core-callbacks.js';
+import type { Core } from './wire.js';
 
 /** Passes each committed change of a run to the components that act on it. */
 export function commitListener(
-  {
-    groups,
-    directory,
-    delivery,
-    guarded,
-    counter,
-  }: Pick<TrackerDeps, 'groups' | 'directory' | 'delivery' | 'guarded' | 'counter'>,
-  wired: Wired,
+  { groups, directory, delivery, counter }: Pick<Core, 'groups' | 'directory' | 'delivery' | 'counter'>,
+  { attemptEnded, scheduledRuns }: CoreCallbacks,
+  wired: () => Core,
 ): CommitListener {
   const wake = (runId: string | undefined): void => {
     if (runId !== undefined) announceChange(directory, groups.executions.get(runId));
@@ -45,7 +41,7 @@ export function commitListener(
     attemptEnded: (execution, isRetried) => {
       directory.ofGroup(execution.nodeGroup)[isRetried ? 'failed' : 'passed'](execution);
       directory.ended(execution);
-      wired().problems.attemptEnded(execution, isRetried);
+      attemptEnded(execution, isRetried);
       if (wakesItsRun(groups, execution)) wake(execution.policy.parent);
     },
     waitsUntil: (partition, at) => wired().dueTimer.dueAt(partition, at),
@@ -53,13 +49,13 @@ export function commitListener(
       delivery.owed(group, execution && finish && freshResult(execution, finish, group));
       wired().resultWatches.owed(group, id);
     },
-    runs: phaseListener(guarded, wired),
+    runs: phaseListener(scheduledRuns, wired),
     counter,
   };
 }
 
 /** Passes the phases of each run to the components that follow them. */
-function phaseListener(guarded: TrackerDeps['guarded'], wired: Wired): CommitListener['runs'] {
+function phaseListener(scheduledRuns: CoreCallbacks['scheduledRuns'], wired: () => Core): CommitListener['runs'] {
   return {
     admitted: (admit) => wired().runEnds.admitted(admit),
     ended: (id, last) => {
@@ -67,16 +63,16 @@ function phaseListener(guarded: TrackerDeps['guarded'], wired: Wired): CommitLis
       const stopping = wired().runParts.ended(id);
       // This follows `runParts`, which counts a step as running until its own parts have stopped.
       wired().keyHolds.ended(id, last === undefined);
-      if (stopping === undefined) guarded.ended(id);
-      else void stopping.then(() => guarded.ended(id));
+      if (stopping === undefined) scheduledRuns().ended(id);
+      else void stopping.then(() => scheduledRuns().ended(id));
     },
-    waiting: (id, sleeps) => guarded.waiting(id, sleeps),
-    active: (id) => guarded.active(id),
+    waiting: (id, sleeps) => scheduledRuns().waiting(id, sleeps),
+    active: (id) => scheduledRuns().active(id),
   };
 }
 
 /** Whether the run of a part must hear that this attempt has ended. Steps have reports of their own. */
-function wakesItsRun({ runningParts, executions }: TrackerDeps['groups'], { policy }: Execution): boolean {
+function wakesItsRun({ runningParts, executions }: Core['groups'], { policy }: Execution): boolean {
   const { parent, step, origin } = policy;
   if (parent === undefined || (step && !isJobPart(policy))) return false;
   const isBusy = runningParts.has(parent, batchOf(policy) && origin);

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { TrackerMetrics } from '../../../services/job-tracker/metrics.js';
+import { TrackerMetrics } from '../../../services/job-tracker/operations/metrics.js';
 import { eventually } from '../../kit/eventually.js';
 import { RepairFixture } from '../../harness/tracker/repair-fixture.js';
 import { samplesOf } from '../../harness/deploy/samples.js';

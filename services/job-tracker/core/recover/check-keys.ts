@@ -1,5 +1,5 @@
 import type { GroupQueue } from '../queue/owned-groups.js';
-import type { KeyLimitChange, KeyRow } from '../../store/key-store.js';
+import type { KeyRow } from '../../store/key-store.js';
 import type { WithStatus } from '../../store/status-store.js';
 import type { Repairs } from './repairs.js';
 
@@ -8,7 +8,7 @@ const keysPerStep = 200;
 
 export interface KeyCheckDeps {
   store: WithStatus<'listKeys' | 'findKeys'>;
-  limits: { setKey(nodeGroup: string, key: string, change: KeyLimitChange): Promise<unknown> };
+  rewriteKey: (nodeGroup: string, key: string) => Promise<unknown>;
 }
 
 /** Whether a key holds runs although nothing will give it another turn. No commit leaves a key like that. */
@@ -29,11 +29,11 @@ export class KeyCheck {
   }
 
   async check(group: GroupQueue): Promise<void> {
-    const { store, limits } = this.#deps;
+    const { store, rewriteKey } = this.#deps;
     const names = await store.status.listKeys(group.name, 'runs', this.#cursors.get(group) ?? '', keysPerStep);
     this.#cursors.set(group, names[keysPerStep - 1] ?? '');
     for (const { key } of (await store.status.findKeys(group.name, names, 1)).filter(isStuck)) {
-      await limits.setKey(group.name, key, {});
+      await rewriteKey(group.name, key);
       this.#repairs.count('STUCK_KEY', { group: group.name, key });
     }
   }

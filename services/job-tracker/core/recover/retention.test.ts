@@ -23,7 +23,7 @@ describe('the retention', () => {
     };
     await new Retention({
       store,
-      lastRuns: { sweep: () => Promise.resolve() },
+      keepLastRuns: () => Promise.resolve(),
       auditMs: Number.POSITIVE_INFINITY,
       retentionMs,
       maxBytes,
@@ -50,7 +50,7 @@ describe('the retention', () => {
         audit: { forgetAudit: async () => 0 },
         status: { size: async () => 0, oldestArrival: async () => now - hourMs },
       },
-      lastRuns: { sweep: async () => (failure ? Promise.reject(failure) : void asked.push('sweep')) },
+      keepLastRuns: async () => (failure ? Promise.reject(failure) : void asked.push('sweep')),
       auditMs: 0,
       retentionMs: 8 * hourMs,
       maxBytes: 1_000,

@@ -31,7 +31,7 @@ export interface RetentionOptions {
     WithStatus<'size' | 'oldestArrival'> &
     WithAudit<'forgetAudit'>;
   /** Records the last runs of schedules, before the retention deletes them. */
-  lastRuns: { sweep(isMine: () => boolean): Promise<void> };
+  keepLastRuns: (isMine: () => boolean) => Promise<void>;
   retentionMs: number;
   /** Retention of the audit. */
   auditMs: number;
@@ -72,14 +72,14 @@ export class Retention {
 
   /** Sweeps four times within the age at which runs are removed, but in at most a fifth of the time. */
   async #keepLastRuns(): Promise<void> {
-    const { store, lastRuns, retentionMs, clock, isMine } = this.#options;
+    const { store, keepLastRuns, retentionMs, clock, isMine } = this.#options;
     const oldest = this.#hasShrunk ? await store.status.oldestArrival() : undefined;
     const keptMs = Math.min(retentionMs, clock.now() - (oldest ?? -Infinity));
     const [at, time, last] = [clock.monotonic(), clock.now(), this.#swept];
     // Runs age by the clock, which also goes on while the machine sleeps.
     const isRecent = last && Math.max(at - last.at, time - last.time) < Math.max(keptMs / 4, 5 * last.tookMs);
     if (isRecent) return;
-    await lastRuns.sweep(isMine);
+    await keepLastRuns(isMine);
     this.#swept = isMine() ? { at, time, tookMs: clock.monotonic() - at } : undefined;
   }
 

@@ -1,0 +1,27 @@
+import type { Reply } from './admit/answers.js';
+import type { CheckedSubmission } from './admit/submission.js';
+import type { RunName } from './complete/cancelled-runs.js';
+import type { Worker } from './dispatch/worker.js';
+import type { CommitListener } from './queue/follow-commits.js';
+import type { Execution } from './queue/owned-groups.js';
+import type { PartitionCheck } from './recover/reconciliation.js';
+
+/** All that the core asks of the features and of operations, or tells them. */
+export interface CoreCallbacks {
+  admitSchedule: (submission: CheckedSubmission, reply: Reply) => void;
+  scheduleStopped: (partition: number, nodeGroup: string, taskId: string) => void;
+  /** Returns the component that follows the live runs of schedules which limit them. */
+  scheduledRuns: () => Pick<CommitListener['runs'], 'waiting' | 'active'> & { ended(id: string): void };
+  /** Starts the downstream schedules of a run, and then calls `end` with the time of its end. */
+  startFollowers: (run: Execution, end: (at: number) => Promise<void>) => Promise<void>;
+  checkSchedules: PartitionCheck;
+  /** Records the last runs of schedules, before the retention deletes them. */
+  keepLastRuns: (isMine: () => boolean) => Promise<void>;
+  /** Stores the limits of a key again, which gives its runs their turns. */
+  rewriteKey: (nodeGroup: string, key: string) => Promise<unknown>;
+  workerJoined: () => void;
+  workerLeft: (worker: Worker, isGraceful: boolean) => void;
+  attemptEnded: (execution: Execution, isRetried: boolean) => void;
+  /** Cancels a run, or notes which signals it has seen, also if another tracker owns its group. */
+  sendToOwner: (change: RunName & ({ cancel: true } | { seen: string[] })) => Promise<void>;
+}

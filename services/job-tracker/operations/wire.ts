@@ -1,0 +1,71 @@
+import type { Cluster } from '../cluster/wire.js';
+import type { Core } from '../core/wire.js';
+import type { FailureHandlers } from '../features/failure-handlers/failure-handlers.js';
+import type { Schedules } from '../features/schedules/wire.js';
+import type { Shards } from '../features/shards/wire.js';
+import type { SignalRelay } from '../features/waiting/signal-relay.js';
+import { Alerts } from './alerts/alerts.js';
+import { TrackerMetrics } from './metrics.js';
+import { isListed } from './problems/overview.js';
+import { ProblemWatch } from './problems/problem-watch.js';
+import { registryFaults } from './problems/tracker-problems.js';
+import { Releases } from './statistics/releases.js';
+import type { RunCounter } from './statistics/run-counter.js';
+import { DiskForecast } from './status/disk-forecast.js';
+import { LimitSetting } from './status/limit-setting.js';
+import { GatewayList } from './status/nodes/gateway-list.js';
+import { OpenServers } from './status/open-servers.js';
+import type { TrackerLife, TrackerPorts } from '../tracker-ports.js';
+
+/** The components that count, find problems, send notices and serve operators. */
+export interface Operations {
+  counter: RunCounter;
+  releases: Releases;
+  limits: LimitSetting;
+  forecast: DiskForecast;
+  openServers: OpenServers;
+  gateways: GatewayList;
+  registryFaults: () => Map<string, string>;
+  problems: ProblemWatch;
+  alerts: Alerts;
+  metrics: TrackerMetrics;
+}
+
+type Lower = Core &
+  Cluster &
+  Schedules &
+  Shards & { counter: RunCounter; signalRelay: SignalRelay; failureHandlers: FailureHandlers };
+
+export function wireOperations(lower: Lower, ports: TrackerPorts, life: TrackerLife): Operations {
+  const { config, incarnation, newId, sendNotice, consoleUrl = () => '' } = ports;
+  const { registry, catalog, view, counter, failureHandlers, signalRelay, clock } = lower;
+  const sizes = { retentionMs: config.retention, maxBytes: config.retentionSize, reserveBytes: config.diskReserve };
+  const status = {
+    counter,
+    releases: new Releases(lower),
+    limits: new LimitSetting(lower),
+    forecast: new DiskForecast({ ...lower, ...sizes }),
+    openServers: new OpenServers(registry),
+    gateways: new GatewayList(clock),
+    registryFaults: (): Map<string, string> => registryFaults(catalog, view, clock.now()),
+  };
+  const deps = { ...lower, ...status };
+  const problems = new ProblemWatch({
+    ...deps,
+    stallMs: config.stallAfter,
+    graceMs: config.grace,
+    onRound: () => {
+      alerts.round();
+      void failureHandlers.pass();
+      void signalRelay.pass();
+    },
+  });
+  const isLive = (each: string): boolean => life.isLive(each);
+  const alerts: Alerts = new Alerts({ ...deps, problems, incarnation, isLive, newId, sendNotice, consoleUrl });
+  const metrics = new TrackerMetrics({
+    ...deps,
+    problems: () => problems.overview().problems.filter(isListed),
+    notifications: () => alerts.sender.countsOf(catalog.entries('channel').keys()),
+  });
+  return { ...status, problems, alerts, metrics };
+}
