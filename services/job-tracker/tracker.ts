@@ -18,11 +18,14 @@ import { EarlyErasure, erasureRoundMs } from './features/erasure/early-erasure.j
 import type { Unready } from '../../shared/grpc/health.js';
 import { whyUnready } from './why-unready.js';
 import { adoptedAt, adoptionEntry } from './store/catalog/adoption.js';
+import { signalPassMs } from './features/waiting/signal-relay.js';
 
 const tickMs = 1_000;
 const askAgainMs = 2_000;
 /** Interval between polls of revoked tokens, and between records of submits. */
 const accessRoundMs = 10_000;
+/** Interval at which a tracker learns of the entries that others have stored, such as a first failure handler. */
+const catalogRefreshMs = 10_000;
 /** Maximum wait for the next owners in a graceful shutdown. */
 const handOverTimeoutMs = 3_000;
 /** Maximum wait for each of the last writes to the store and the registry. All fit into a grace time of 30 s. */
@@ -180,6 +183,10 @@ export class Tracker {
     chores.start(repeat);
     const erasure = new EarlyErasure({ ...this.deps, log: this.#ports.log });
     repeat(erasureRoundMs, () => void erasure.round());
+    repeat(signalPassMs, () => void this.deps.signalRelay.pass());
+    repeat(tickMs, () => void this.deps.failureHandlers.pass());
+    // The check of the store reports a failure.
+    repeat(catalogRefreshMs, () => void this.deps.catalog.refresh().catch(() => undefined));
     repeat(tickMs, () => counter.settle());
     repeat(tickMs, () => this.deps.problems.tick());
     repeat(storeCountsMs, () => void counter.save().then(() => counter.forget()));

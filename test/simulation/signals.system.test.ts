@@ -120,6 +120,22 @@ describe('a signal', () => {
     expect(ids.map((id) => scene.row(id))).toMatchObject(ids.map(() => ({ state: 'SUCCEEDED', kept: { unseen: [] } })));
   });
 
+  it('reaches the group of another tracker within a second', async () => {
+    const scene = new Scene(2, { partitions: 8, groups: 6 });
+    const states = await scene.play(4, async (index) => {
+      await scene.sleep(20_000);
+      const step = { name: 'there', job: { node_group: `group-${index + 2}`, ...waitForPaid } };
+      const id = await scene.submit({ workflow: { steps: [step] } });
+      await scene.sleep(5_000);
+      const wait = [...scene.world.db.tables.rows.values()].find((row) => row.nodeGroup === step.job.node_group);
+      const before = wait?.state;
+      await scene.signal(id);
+      await scene.sleep(1_000);
+      return [before, wait?.state];
+    });
+    expect(states).toEqual(states.map(() => ['WAITING', 'SUCCEEDED']));
+  });
+
   it('ends a sleep at whatever point it comes', async () => {
     const scene = new Scene(2);
     const { db } = scene.world;

@@ -3,7 +3,6 @@ import type { Core } from '../core/wire.js';
 import type { FailureHandlers } from '../features/failure-handlers/failure-handlers.js';
 import type { Schedules } from '../features/schedules/wire.js';
 import type { Shards } from '../features/shards/wire.js';
-import type { SignalRelay } from '../features/waiting/signal-relay.js';
 import { Alerts } from './alerts/alerts.js';
 import { TrackerMetrics } from './metrics.js';
 import { isListed } from './problems/overview.js';
@@ -31,14 +30,11 @@ export interface Operations {
   metrics: TrackerMetrics;
 }
 
-type Lower = Core &
-  Cluster &
-  Schedules &
-  Shards & { counter: RunCounter; signalRelay: SignalRelay; failureHandlers: FailureHandlers };
+type Lower = Core & Cluster & Schedules & Shards & { counter: RunCounter; failureHandlers: FailureHandlers };
 
 export function wireOperations(lower: Lower, ports: TrackerPorts, life: TrackerLife): Operations {
   const { config, incarnation, newId, sendNotice, consoleUrl = () => '' } = ports;
-  const { registry, catalog, view, counter, failureHandlers, signalRelay, clock } = lower;
+  const { registry, catalog, view, counter, clock } = lower;
   const sizes = { retentionMs: config.retention, maxBytes: config.retentionSize, reserveBytes: config.diskReserve };
   const status = {
     counter,
@@ -54,11 +50,7 @@ export function wireOperations(lower: Lower, ports: TrackerPorts, life: TrackerL
     ...deps,
     stallMs: config.stallAfter,
     graceMs: config.grace,
-    onRound: () => {
-      alerts.round();
-      void failureHandlers.pass();
-      void signalRelay.pass();
-    },
+    onRound: () => alerts.round(),
   });
   const isLive = (each: string): boolean => life.isLive(each);
   const alerts: Alerts = new Alerts({ ...deps, problems, incarnation, isLive, newId, sendNotice, consoleUrl });

@@ -1,3 +1,5 @@
+import { messageOf } from '../../../../shared/errors/lts-error.js';
+import { LogThrottle } from '../../../../shared/log/log-throttle.js';
 import type { Logger } from '../../../../shared/log/logger.js';
 import { applySignalChange, type PassDeps, type SignalChange } from './pass-signals.js';
 import type { OwnedGroups } from '../../core/queue/owned-groups.js';
@@ -5,20 +7,28 @@ import type { Catalog, DocumentKind } from '../../store/catalog/catalog.js';
 
 const changes: DocumentKind<SignalChange> = 'signal-change';
 
-export type SignalRelayDeps = PassDeps & { catalog: Catalog; groups: Pick<OwnedGroups, 'isOpen' | 'partitionOf'> };
+/** Interval between the calls of `pass`. */
+export const signalPassMs = 500;
+
+export type SignalRelayDeps = PassDeps & {
+  catalog: Catalog;
+  groups: Pick<OwnedGroups, 'isOpen' | 'partitionOf' | 'partitions' | 'total'>;
+};
 
 /**
  * Carries signals, cancels and rests between a workflow and its steps in groups of other trackers. Only an owner can write
- * the rows of a group, so a change waits in the catalog until the next round of that owner has applied it.
+ * the rows of a group, so a change waits in the catalog until that owner has read and applied it.
  */
 export class SignalRelay {
   readonly #deps: SignalRelayDeps;
   readonly #log: Logger;
+  readonly #throttle: LogThrottle;
   #isPassing = false;
 
   constructor(deps: Omit<SignalRelayDeps, 'signalRelay'>, log: Logger) {
     this.#deps = { ...deps, signalRelay: this };
     this.#log = log;
+    this.#throttle = new LogThrottle(deps.clock);
   }
 
   /** Resolves when the change is applied or stored. */
@@ -30,17 +40,25 @@ export class SignalRelay {
       : this.#deps.catalog.put(changes, name, change, undefined));
   }
 
-  /** Applies the changes for owned groups that the copy of the catalog has. Never rejects. */
+  /** Applies the changes for owned groups. Never rejects. */
   async pass(): Promise<void> {
-    const { catalog } = this.#deps;
-    if (this.#isPassing) return;
+    const { catalog, groups } = this.#deps;
+    if (this.#isPassing || groups.partitions.size === 0) return;
     this.#isPassing = true;
-    for (const entry of catalog.documents(changes).values()) {
-      if (!this.#owns(entry.value)) continue;
-      await applySignalChange(this.#deps, entry.value)
-        .then(() => catalog.delete(entry))
-        .catch((error: unknown) => this.#log.warn('store.failed', { operation: 'signals between groups', error }));
-    }
+    const onError = (error: unknown): void => {
+      if (this.#throttle.shouldLog(messageOf(error)))
+        this.#log.warn('store.failed', { operation: 'signals between groups', error });
+    };
+    // If this tracker owns everything, nobody else stores a change.
+    const waiting =
+      groups.partitions.size === groups.total
+        ? catalog.documents(changes).values()
+        : ((await catalog.list(changes).catch(onError)) ?? []);
+    for (const entry of waiting)
+      if (this.#owns(entry.value))
+        await applySignalChange(this.#deps, entry.value)
+          .then(() => catalog.delete(entry))
+          .catch(onError);
     this.#isPassing = false;
   }
 

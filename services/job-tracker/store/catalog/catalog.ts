@@ -62,6 +62,11 @@ export class Catalog {
     return row && (toEntry(row) as Entry<Value>);
   }
 
+  /** Reads the entries of one kind from the store. */
+  async list<Value>(kind: DocumentKind<Value>): Promise<Entry<Value>[]> {
+    return (await this.#store.listEntries(kind)).map((row) => toEntry(row) as Entry<Value>);
+  }
+
   /**
    * Stores the revision after `before`, unless the value is the same. Returns undefined if the entry has changed since,
    * or the fence is outdated.
