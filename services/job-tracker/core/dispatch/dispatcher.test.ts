@@ -461,6 +461,8 @@ describe('Dispatcher that sends again', () => {
       nodeGroup: 'g',
       partition: 0,
       attempt,
+      retryTimes: 0,
+      lostTimes: 0,
       finishing: false,
       resending: false,
       policy: {},
