@@ -14,6 +14,10 @@ concurrency:
 
 jobs:
   test:
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3]
     runs-on: ubuntu-latest
     # .ci/run installs the servers that the tests start, which needs root on Debian. The tests also need an init to reap
     # orphaned processes, and the capabilities to mount a small disk and to run strace.
@@ -31,7 +35,7 @@ jobs:
       - uses: actions/setup-go@v7
         with: { go-version: stable, cache: false }
       - uses: ./.github/actions/java
-      - run: .ci/run
+      - run: .ci/run --shard=${{ matrix.shard }}/3
 
   # The commands of the README that need only Node.js. `npm test` names the files that need another system.
   other-systems:
