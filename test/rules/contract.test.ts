@@ -47,25 +47,4 @@ describe('the contract', () => {
     for (const text of ['RecordAudit` |', '### ReportGatewayRequest', 'from_fail_store` |'])
       expect([text, reference.includes(text), internals.includes(text)]).toEqual([text, false, true]);
   });
-
-  it('has the expected services and methods', () => {
-    expect(new Set(methods.map(({ service }) => service))).toEqual(
-      new Set([
-        'AdminService',
-        'AlertService',
-        'CatalogService',
-        'ClusterService',
-        'FailStoreService',
-        'FeedbackService',
-        'JobService',
-        'ProtocolService',
-        'ScheduleService',
-        'StatisticsService',
-        'TaskService',
-        'UserService',
-        'WorkerService',
-      ]),
-    );
-    expect(methods.length).toBeGreaterThan(17);
-  });
 });

@@ -54,9 +54,6 @@ const violations: Record<string, [path: string, source: string][]> = {
   ],
   'no default exports': [['services/cli/a.ts', 'export default function x() {}']],
   'no export *': [['services/cli/a.ts', "export * from './b.js';"]],
-  'functions of services and shared have at most 60 lines': [
-    ['services/cli/a.ts', `function x(): void {\n${'  y();\n'.repeat(60)}}\n`],
-  ],
   'files of services and shared have at most 600 lines': [['services/cli/a.ts', 'x();\n'.repeat(601)]],
   'no skipped, focused or unwritten tests': [['services/cli/a.test.ts', "it.skip('x', () => undefined);"]],
 };

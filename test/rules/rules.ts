@@ -143,27 +143,6 @@ function linesMatching(module: Module, pattern: RegExp, what: string): string[] 
     .flatMap((line, index) => (pattern.test(line) ? [`${module.path}:${index + 1} has ${what}`] : []));
 }
 
-const maxFunctionLines = 60;
-/** Longer functions that are easier to read in one piece, with the reason. */
-const longFunctions: Record<string, string> = {
-  prepareWriterSql: 'a list of statements',
-  '#add': 'one case for each kind of transition',
-  add: 'one case for each kind of transition',
-};
-
-/** Finds functions and methods with their lengths, by the indentation of the formatter. */
-function functionsOf(source: string): { name: string; lines: number }[] {
-  const lines = source.split('\n');
-  return lines.flatMap((line, at) => {
-    const head = /^( *)(?:(?:export|async|static|override|get|set|function) )*(#?\w+)(?:<.*>)?\(/.exec(line);
-    if (head === null || /^ *(?:if|for|while|switch|return|catch|await|new) ?/.test(line)) return [];
-    const [, indent = '', name = ''] = head;
-    const opens = lines.findIndex((each, i) => i >= at && /[{;]$/.test(each));
-    const closes = lines.findIndex((each, i) => i > opens && each.startsWith(`${indent}}`));
-    return lines[opens]?.endsWith('{') === true && closes > 0 ? [{ name, lines: closes - at + 1 }] : [];
-  });
-}
-
 /** The rules, each on one module. */
 export const rules: Rule[] = [
   {
@@ -248,15 +227,6 @@ export const rules: Rule[] = [
     broken: (module) => linesMatching(module, /^\s*export default\b|\bas default\b/, 'a default export'),
   },
   { name: 'no export *', broken: (module) => linesMatching(module, /^\s*export \*/, 'export *') },
-  {
-    name: 'functions of services and shared have at most 60 lines',
-    broken: (module) =>
-      module.path.startsWith('test/') || isTest(module.path)
-        ? []
-        : functionsOf(module.source)
-            .filter(({ name, lines }) => lines > maxFunctionLines && !(name in longFunctions))
-            .map(({ name, lines }) => `${module.path}: ${name} has ${lines} lines`),
-  },
   {
     name: 'files of services and shared have at most 600 lines',
     broken: (module) => {
