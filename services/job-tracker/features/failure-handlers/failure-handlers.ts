@@ -101,6 +101,8 @@ export class FailureHandlers {
   readonly #progress = new Map<string, Progress>();
   #running: Promise<unknown> = Promise.resolve();
   #next: Promise<number> | undefined;
+  /** Whether the last pass has ended with an error. */
+  #hasFailed = false;
 
   constructor(deps: FailureHandlerDeps) {
     this.#deps = deps;
@@ -117,7 +119,17 @@ export class FailureHandlers {
       return Promise.resolve(0);
     return (this.#next ??= this.#running.then(() => {
       this.#next = undefined;
-      return (this.#running = this.#pass().catch((error: unknown) => (this.#logFailure(error), 0)));
+      return (this.#running = this.#pass().then(
+        (admitted) => {
+          this.#hasFailed = false;
+          return admitted;
+        },
+        (error: unknown) => {
+          this.#hasFailed = true;
+          this.#logFailure(error);
+          return 0;
+        },
+      ));
     }));
   }
 
@@ -128,9 +140,10 @@ export class FailureHandlers {
 
   /** Returns the time up to which no failure of a group waits for its handler. */
   handledUntil(nodeGroup: string): number {
-    return handlersByGroup(this.#deps.catalog).has(nodeGroup)
-      ? (this.#progress.get(nodeGroup)?.handledUntil ?? 0)
-      : Infinity;
+    if (!handlersByGroup(this.#deps.catalog).has(nodeGroup)) return Infinity;
+    const { handledUntil = 0, refusal } = this.#progress.get(nodeGroup) ?? {};
+    // A run may have failed after the last complete pass, but within its millisecond.
+    return this.#hasFailed || refusal !== undefined ? handledUntil - 1 : handledUntil;
   }
 
   async #pass(): Promise<number> {
