@@ -8,14 +8,6 @@ import { contractPage, internalsText } from './contract-page.js';
 
 const protoFolder = join(packageRoot, 'proto/lts/v1');
 const protos = readdirSync(protoFolder).map((name) => readFileSync(join(protoFolder, name), 'utf8'));
-const methods = protos.flatMap((text) =>
-  [...text.matchAll(/^service (\w+) \{([\s\S]*?)^\}/gm)].flatMap(([, service, body]) =>
-    [...(body ?? '').matchAll(/^ {2}rpc (\w+)\(/gm)].map(([, method]) => ({
-      service: service ?? '',
-      method: method ?? '',
-    })),
-  ),
-);
 const buf = (args: string[]): string =>
   execFileSync(process.execPath, ['node_modules/@bufbuild/buf/bin/buf', ...args], {
     cwd: packageRoot,

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, globSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize, relative } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { clientCommands } from '../../services/cli/commands/client-commands.js';
@@ -53,7 +53,12 @@ describe('the pages', () => {
   });
 });
 
-describe.each(pages)('%s', (name, text) => {
+/** The maps of single folders, which are no part of the manual. */
+const readmes = globSync(['services/*/README.md', 'services/job-tracker/*/README.md', 'shared/README.md'], {
+  cwd: packageRoot,
+}).map((name): [string, string] => [withSlashes(name), readPage(name)]);
+
+describe.each([...pages, ...readmes])('%s', (name, text) => {
   it('links to files and headings that exist', () => {
     const dead = linksIn(text).filter((link) => {
       const [file = '', anchor] = link.split('#');

@@ -124,10 +124,15 @@ describe('a signal', () => {
     const scene = new Scene(2, { partitions: 8, groups: 6 });
     const states = await scene.play(4, async (index) => {
       await scene.sleep(20_000);
-      const step = { name: 'there', job: { node_group: `group-${index + 2}`, workflow: { steps: [{ name: 'wait', job: waitForPaid }] } } };
+      const step = {
+        name: 'there',
+        job: { node_group: `group-${index + 2}`, workflow: { steps: [{ name: 'wait', job: waitForPaid }] } },
+      };
       const id = await scene.submit({ workflow: { steps: [step] } });
       await scene.sleep(5_000);
-      const wait = [...scene.world.db.tables.rows.values()].find((row) => row.nodeGroup === step.job.node_group && row.policy.parent !== undefined);
+      const wait = [...scene.world.db.tables.rows.values()].find(
+        (row) => row.nodeGroup === step.job.node_group && row.policy.parent !== undefined,
+      );
       const before = wait?.state;
       await scene.signal(id);
       await scene.sleep(1_000);

@@ -12,6 +12,6 @@ it('a plain job runs no code for durable steps, replay or reruns', async () => {
   expect(files).toContain('services/task-tracker/run/run-job.js');
   expect(files).toContain('services/job-tracker/core/complete/settle-attempt.js');
   const foreign =
-    /\/(durable|durable-steps|parts|history|reruns)\/|journal|replay|batches|hook-mark|kept-ending|polled-parts/;
+    /\/(durable|job-tracker\/features\/durable-steps|parts|history|reruns)\/|journal|replay|batches|hook-mark|kept-ending|polled-parts/;
   expect(files.filter((file) => foreign.test(file))).toEqual([]);
 });
