@@ -4,7 +4,7 @@ import type { Logger } from '../../../shared/log/logger.js';
 import { parseDocument } from '../../../shared/registry/document-json.js';
 import type { DocumentValue, Registry, RegistryDocument } from '../../../shared/registry/registry.js';
 import type { Clock } from '../../../shared/time/clock.js';
-import type { CatalogStore } from '../store/catalog-store.js';
+import type { CatalogStore } from '../store/catalog/catalog-store.js';
 
 /** A node that is to get no more work. */
 export interface DrainedNode {

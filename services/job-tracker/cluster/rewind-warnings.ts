@@ -1,4 +1,4 @@
-import type { CatalogStore } from '../store/catalog-store.js';
+import type { CatalogStore } from '../store/catalog/catalog-store.js';
 import { rewindEntry, rewindRecordOf, subjectOf } from '../store/rewinds.js';
 import type { StoreWarning } from '../store/store-health.js';
 

@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { expect, it } from 'vitest';
-import type { CatalogRow } from '../store/catalog-store.js';
+import type { CatalogRow } from '../store/catalog/catalog-store.js';
 import { currentCertificates } from './replica-certificates.js';
 
 const dayMs = 86_400_000;

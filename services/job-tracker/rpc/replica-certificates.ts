@@ -6,7 +6,7 @@ import {
   makeServerCertificate,
   renewAuthority,
 } from '../../../shared/access/authority.js';
-import type { CatalogStore } from '../store/catalog-store.js';
+import type { CatalogStore } from '../store/catalog/catalog-store.js';
 import { authorityEntry } from '../store/rewinds.js';
 
 const dayMs = 86_400_000;

@@ -1,5 +1,5 @@
 import type { AuditStore } from './audit-store.js';
-import type { CatalogStore } from './catalog-store.js';
+import type { CatalogStore } from './catalog/catalog-store.js';
 import type {
   ExecutingRow,
   GroupCounts,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { CatalogRow } from '../../../services/job-tracker/store/catalog-store.js';
+import type { CatalogRow } from '../../../services/job-tracker/store/catalog/catalog-store.js';
 import type { QueueStore } from '../../../services/job-tracker/store/queue-store.js';
 import { OpenStore, type StoreFixture, t0 } from './fixture.js';
 

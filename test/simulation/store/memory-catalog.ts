@@ -1,4 +1,4 @@
-import type { CatalogRow } from '../../../services/job-tracker/store/catalog-store.js';
+import type { CatalogRow } from '../../../services/job-tracker/store/catalog/catalog-store.js';
 import type { HeldEpoch } from '../../../services/job-tracker/store/queue-store.js';
 
 /** The catalog, in memory. */

@@ -1,5 +1,5 @@
 import { CommitFailed } from '../../../services/job-tracker/store/commit-failed.js';
-import type { CatalogRow } from '../../../services/job-tracker/store/catalog-store.js';
+import type { CatalogRow } from '../../../services/job-tracker/store/catalog/catalog-store.js';
 import type { Continuity, Discontinuity } from '../../../services/job-tracker/store/rewinds.js';
 import type { MemoryDatabase } from './memory-database.js';
 

@@ -1,7 +1,7 @@
 import type { DocumentValue, Registry } from '../../../../shared/registry/registry.js';
 import type { Clock } from '../../../../shared/time/clock.js';
 import { storeDocument } from '../store-identity.js';
-import type { CatalogStore } from '../../store/catalog-store.js';
+import type { CatalogStore } from '../../store/catalog/catalog-store.js';
 import type { TrackerBoard } from './tracker-board.js';
 import { answersEntry, answersIn, answerTo, type Witnesses } from './witnesses.js';
 

@@ -1,5 +1,5 @@
 import type { DocumentValue, Member, Registry } from '../../../../shared/registry/registry.js';
-import type { CatalogRow } from '../../store/catalog-store.js';
+import type { CatalogRow } from '../../store/catalog/catalog-store.js';
 import type { TrackerBoard } from './tracker-board.js';
 import { adoptionDocument } from '../store-identity.js';
 

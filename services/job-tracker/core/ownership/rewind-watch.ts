@@ -4,7 +4,7 @@ import { LogThrottle } from '../../../../shared/log/log-throttle.js';
 import type { Logger } from '../../../../shared/log/logger.js';
 import type { Clock } from '../../../../shared/time/clock.js';
 import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { CatalogRow } from '../../store/catalog-store.js';
+import type { CatalogRow } from '../../store/catalog/catalog-store.js';
 import type { HeldEpoch, QueueStore } from '../../store/queue-store.js';
 import {
   afterRewind,

@@ -9,7 +9,7 @@ import type { Worker } from '../../core/dispatch/worker.js';
 import type { Execution, OwnedPartition } from '../../core/queue/owned-groups.js';
 import type { StoreChores } from '../../core/recover/store-chores.js';
 import { rewindWarnings } from '../../cluster/rewind-warnings.js';
-import type { CatalogStore } from '../../store/catalog-store.js';
+import type { CatalogStore } from '../../store/catalog/catalog-store.js';
 import { type PartitionReport, partitionReports } from './documents.js';
 import { type Departure, goneFindings, type KnownWorker, nextRecord, noWorkers, toKnown } from './gone-workers.js';
 import { queueFindings, workerFindings } from './group-problems.js';

@@ -1,7 +1,7 @@
 import { beforeEach, expect, it } from 'vitest';
 import { GroupSet } from '../../../../shared/access/group-set.js';
 import { Catalog } from '../../store/catalog/catalog.js';
-import type { CatalogRow, CatalogStore } from '../../store/catalog-store.js';
+import type { CatalogRow, CatalogStore } from '../../store/catalog/catalog-store.js';
 import { relayFindings, type RelayReportDeps, reportRelay, retireOutbox } from './relay-reports.js';
 
 const minuteMs = 60_000;

@@ -2,7 +2,7 @@ import { catalogKinds } from '../../../../shared/catalog/kinds.js';
 import { withDefaults } from '../../../../shared/catalog/entries.js';
 import type { KindName, ValueOf } from '../../../../shared/catalog/kind.js';
 import type { Clock } from '../../../../shared/time/clock.js';
-import type { CatalogRow, CatalogStore } from '../catalog-store.js';
+import type { CatalogRow, CatalogStore } from './catalog-store.js';
 import type { HeldEpoch } from '../queue-store.js';
 
 /** An entry in memory. Its value is shared, and must not be changed. */

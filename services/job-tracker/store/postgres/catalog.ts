@@ -1,4 +1,4 @@
-import type { CatalogRow, CatalogStore } from '../catalog-store.js';
+import type { CatalogRow, CatalogStore } from '../catalog/catalog-store.js';
 import type { HeldEpoch } from '../queue-store.js';
 import type { RunStatement } from './connections/ordered-calls.js';
 

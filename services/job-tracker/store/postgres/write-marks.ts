@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import type { CatalogRow } from '../catalog-store.js';
+import type { CatalogRow } from '../catalog/catalog-store.js';
 import type { Discontinuity } from '../rewinds.js';
 import type { RunStatement } from './connections/ordered-calls.js';
 

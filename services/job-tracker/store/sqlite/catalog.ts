@@ -1,5 +1,5 @@
 import type { Database } from 'better-sqlite3';
-import type { CatalogRow } from '../catalog-store.js';
+import type { CatalogRow } from '../catalog/catalog-store.js';
 import type { HeldEpoch } from '../queue-store.js';
 
 const columns = 'kind, name, revision, body, changed_at AS changedAt';

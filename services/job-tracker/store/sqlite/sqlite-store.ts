@@ -20,7 +20,7 @@ import { dirname } from 'node:path';
 import { LtsError } from '../../../../shared/errors/lts-error.js';
 import { type Clock, systemClock } from '../../../../shared/time/clock.js';
 import type { AuditStore } from '../audit-store.js';
-import type { CatalogStore } from '../catalog-store.js';
+import type { CatalogStore } from '../catalog/catalog-store.js';
 import { CommitFailed } from '../commit-failed.js';
 import type { ReadyChoice, ReadyKey, ReadyRow } from '../queue-rows.js';
 import type { CommitBatch, LoadedPartition, QueueStore, StoreIdentity } from '../queue-store.js';
