@@ -1,13 +1,9 @@
 import { execFileSync } from 'node:child_process';
-import { readFileSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { packageRoot } from '../../shared/package-root.js';
 import { fieldsWhere } from '../../shared/job/job-fields.js';
 import { contractPage, internalsText } from './contract-page.js';
 
-const protoFolder = join(packageRoot, 'proto/lts/v1');
-const protos = readdirSync(protoFolder).map((name) => readFileSync(join(protoFolder, name), 'utf8'));
 const buf = (args: string[]): string =>
   execFileSync(process.execPath, ['node_modules/@bufbuild/buf/bin/buf', ...args], {
     cwd: packageRoot,
