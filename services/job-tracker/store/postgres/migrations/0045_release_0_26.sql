@@ -59,22 +59,20 @@ ALTER TABLE lts.schedule ADD COLUMN limit_key text, ADD COLUMN demand text, ADD 
 
 -- A placement that restricts the workers was the last element of its policy. It is cut out as text, because the functions for
 -- JSON refuse a whole policy if any name in it has the character NUL.
-CREATE FUNCTION lts.quoted_rule(policy text) RETURNS text LANGUAGE sql IMMUTABLE AS
-$$ SELECT CASE WHEN right(policy, 2) = '"]' THEN '"{' || split_part(left(policy, -1), ',"{', -1) END $$;
-CREATE FUNCTION lts.start_within(policy text) RETURNS bigint LANGUAGE sql IMMUTABLE AS
-$$ SELECT nullif(split_part(split_part(policy, '{"startWithinMs":', 2), '}', 1), '')::numeric::bigint $$;
-
 UPDATE lts.instance SET is_erased = true WHERE strpos(policy, '{"erased":true}') > 0;
 UPDATE lts.schedule SET limit_key = nullif(split_part(split_part(policy, '{"limitKey":"', 2), '"', 1), ''),
-  demand = lts.quoted_rule(policy)::json #>> '{}', start_within = lts.start_within(policy)
+  demand = (CASE WHEN right(policy, 2) = '"]' THEN '"{' || split_part(left(policy, -1), ',"{', -1) END)::json #>> '{}',
+  start_within = nullif(split_part(split_part(policy, '{"startWithinMs":', 2), '}', 1), '')::numeric::bigint
   WHERE policy IS NOT NULL;
-UPDATE lts.live l SET job_type = i.type, demand = lts.quoted_rule(i.policy)::json #>> '{}', start_within = lts.start_within(i.policy)
-  FROM lts.instance i WHERE i.id = l.id AND (l.job_type = '' OR right(i.policy, 2) = '"]' OR lts.start_within(i.policy) IS NOT NULL);
+UPDATE lts.live l SET job_type = i.type,
+  demand = (CASE WHEN right(i.policy, 2) = '"]' THEN '"{' || split_part(left(i.policy, -1), ',"{', -1) END)::json #>> '{}',
+  start_within = nullif(split_part(split_part(i.policy, '{"startWithinMs":', 2), '}', 1), '')::numeric::bigint
+  FROM lts.instance i WHERE i.id = l.id AND (l.job_type = '' OR right(i.policy, 2) = '"]' OR strpos(i.policy, '{"startWithinMs":') > 0);
 
 -- That placement also held the marks of the run. They move to the member `marks`. Of ended runs, only the mark of chunks is read.
 WITH old AS MATERIALIZED (
   SELECT id, left(policy, -1 - length(quoted)) AS head, (quoted::json #>> '{}')::json AS rule
-  FROM lts.instance, lts.quoted_rule(policy) quoted
+  FROM lts.instance, LATERAL (SELECT CASE WHEN right(policy, 2) = '"]' THEN '"{' || split_part(left(policy, -1), ',"{', -1) END AS quoted) placement
   WHERE id IN (SELECT id FROM lts.live WHERE demand ~ '"(onlyWaits|unreadBy)":|"lts\.can:journal-chunks"' UNION SELECT id FROM lts.chunk)
     AND quoted IS NOT NULL
 ), new AS MATERIALIZED (
@@ -92,4 +90,3 @@ WITH old AS MATERIALIZED (
   FROM new n WHERE i.id = n.id AND n.marks IS NOT NULL
 )
 UPDATE lts.live l SET demand = coalesce(n.rule, '') || chr(31) || n.marks FROM new n WHERE l.id = n.id AND n.marks IS NOT NULL;
-DROP FUNCTION lts.quoted_rule, lts.start_within;
