@@ -58,7 +58,7 @@ async function holdingFixture(durationMs: number): Promise<{
   const { world } = fixture;
   fixture.plans.set('quick', { durationMs });
   await fixture.submit({});
-  await fixture.pass(1_000);
+  await fixture.pass(1_300);
   const kinds: string[] = [];
   world.db.onApplied = (transition) => void kinds.push(transition.kind);
   const submit = (count: number, job = {}): Promise<SubmitResult[]> => {

@@ -20,7 +20,8 @@ it('a scheduler on SQLite without ports loads none of the parts that it does not
   })()`;
   const files = (await promisify(execFile)(process.execPath, ['-e', program, dataDir])).stdout.split('\n');
   expect(files).toContainEqual(expect.stringContaining('/sqlite-store.js'));
+  // The settings check the address of an outbox.
   const unused =
-    /zookeeper|reflection|@bufbuild|@peculiar|grpc-health-check|\/pg\/|\/postgres\/|\/formats\/|script-runner/;
+    /zookeeper|reflection|@bufbuild|@peculiar|grpc-health-check|\/pg\/|\/postgres\/(?!address\.js)|\/formats\/|script-runner/;
   expect(files.filter((file) => unused.test(file))).toEqual([]);
 });
