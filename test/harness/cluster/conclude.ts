@@ -83,9 +83,12 @@ export async function readStore(
   return all;
 }
 
-/** Returns the attempt whose late success has ended the last one, if any. */
-function authorOfSuccess(attempts: readonly Attempt__Output[]): number | undefined {
-  if (attempts.at(-1)?.started_at !== 0) return undefined;
+/** Returns the earlier attempt whose result the run has, if any: one that has kept it while it waited for parts, or reported it late. */
+function authorOfSuccess(result: string, attempts: readonly Attempt__Output[]): number | undefined {
+  const kept = attempts.find(
+    ({ end_cause: cause, message }) => cause === 'END_CAUSE_OUTCOME_KEPT' && message.endsWith(`\n${result}`),
+  );
+  if (kept !== undefined || attempts.at(-1)?.started_at !== 0) return kept?.attempt;
   return attempts.findLast(({ late_outcome: late }) => late === 'ATTEMPT_OUTCOME_SUCCESS')?.attempt;
 }
 
@@ -105,7 +108,7 @@ export async function recordStored(
         : {}),
       ...(instance.state === 'INSTANCE_STATE_SUCCEEDED' && {
         success: {
-          attempt: authorOfSuccess(attempts) ?? instance.attempt,
+          attempt: authorOfSuccess(instance.message, attempts) ?? instance.attempt,
           result: instance.message.slice(0, resultLength),
         },
       }),
