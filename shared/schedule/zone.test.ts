@@ -29,6 +29,12 @@ describe('a zone', () => {
     ['Pacific/Apia', 2011],
     ['Africa/Casablanca', 2030],
     ['Europe/Berlin', 2099],
+    // Temporal refuses these names, but stored schedules may have them.
+    ['IST', 2027],
+    ['US/Pacific-New', 2027],
+    ['SystemV/HST10', 2027],
+    ['SystemV/EST5EDT', 2027],
+    ['systemv/yst9ydt', 2028],
   ])('%s has the right offset at every half hour of %i', (name, year) => {
     const [zone, format] = [zoneOf(name), formatOf(name)];
     const wrong: string[] = [];
@@ -37,8 +43,17 @@ describe('a zone', () => {
     expect(wrong).toEqual([]);
   });
 
+  it('follows the rules of Intl, whose version the trackers report', () => {
+    const instants = [2026, 2027, 2040].flatMap((year) => [Date.UTC(year, 0, 15), Date.UTC(year, 6, 15)]);
+    const wrong = Intl.supportedValuesOf('timeZone').filter((name) => {
+      const format = formatOf(name);
+      return instants.some((at) => zoneOf(name).at(at).offset !== offsetOf(format, at));
+    });
+    expect(wrong).toEqual([]);
+  });
+
   it('is divided into adjacent offset periods, each with the offsets of its neighbours', () => {
-    for (const name of ['Europe/Berlin', 'Asia/Kathmandu', 'America/Boa_Vista', 'UTC']) {
+    for (const name of ['Europe/Berlin', 'Asia/Kathmandu', 'America/Boa_Vista', 'SystemV/PST8PDT', 'UTC']) {
       const zone = zoneOf(name);
       for (let period = zone.at(Date.UTC(1999, 0, 1)); period.end < Date.UTC(2010, 0, 1);) {
         const next = zone.at(period.end);

@@ -1,9 +1,12 @@
+// The console imports types through this module, but must not run it: not all browsers have Temporal.
+/// <reference lib="esnext.temporal" />
 import { LtsError } from '../errors/lts-error.js';
 import { quoted } from '../errors/quoted.js';
+import { dayMs } from './civil-date.js';
 
 /**
- * A period in which a zone has one UTC offset. It also ends, without a jump, where a table of offsets ends. Times are
- * milliseconds. The offset is local time minus UTC.
+ * A period in which a zone has one UTC offset. The first and the last one are endless. Times are milliseconds. The
+ * offset is local time minus UTC.
  */
 export interface OffsetPeriod {
   readonly start: number;
@@ -22,77 +25,48 @@ export interface Zone {
   at(instant: number): OffsetPeriod;
 }
 
-/** A table of offsets spans about 398 days. It ends between two whole seconds, where no zone changes its offset. */
-const tableMs = 2 ** 35;
-/**
- * The sampling interval: three days. No zone has changed its offset twice within seven days since 1970, so no change is
- * missed.
- */
-const sampleMs = 2 ** 28;
+const hourMs = 3_600_000;
+
+/** A zone that computes each period once, because Temporal takes microseconds for one. */
+function cachedZone(name: string, periodAt: Zone['at']): Zone {
+  const periods: OffsetPeriod[] = [];
+  let last: OffsetPeriod | undefined;
+  return {
+    name,
+    at(instant) {
+      if (last !== undefined && instant >= last.start && instant < last.end) return last;
+      last = periods.find(({ start, end }) => instant >= start && instant < end);
+      if (last === undefined) periods.push((last = periodAt(Math.floor(instant))));
+      return last;
+    },
+  };
+}
+
+function ianaPeriod(timeZone: string, instant: number): OffsetPeriod {
+  const zoned = (at: number) => Temporal.Instant.fromEpochMilliseconds(at).toZonedDateTimeISO(timeZone);
+  const offsetAt = (at: number): number => zoned(Number.isFinite(at) ? at : instant).offsetNanoseconds / 1e6;
+  const start = zoned(instant + 1).getTimeZoneTransition('previous')?.epochMilliseconds ?? -Infinity;
+  const end = zoned(instant).getTimeZoneTransition('next')?.epochMilliseconds ?? Infinity;
+  return { start, end, offset: offsetAt(instant), before: offsetAt(start - 1), after: offsetAt(end) };
+}
 
 /**
- * A zone that gets its offsets from Intl, which takes about a microsecond per call. So each table is built only once,
- * by samples and bisection, and only for years that are needed.
+ * Returns the period of a name such as SystemV/EST5EDT, which Intl accepts and Temporal does not. No IANA zone has its
+ * summer time: from the last Sunday of April to that of October, at 02:00.
  */
-class IanaZone implements Zone {
-  readonly name: string;
-  readonly #format: Intl.DateTimeFormat;
-  readonly #tables = new Map<number, OffsetPeriod[]>();
-  #last: OffsetPeriod | undefined;
-
-  constructor(name: string, format: Intl.DateTimeFormat) {
-    this.name = name;
-    this.#format = format;
-  }
-
-  at(instant: number): OffsetPeriod {
-    if (this.#last !== undefined && instant >= this.#last.start && instant < this.#last.end) return this.#last;
-    const index = Math.floor(instant / tableMs);
-    let table = this.#tables.get(index);
-    if (table === undefined) {
-      table = this.#makeTable(index * tableMs);
-      this.#tables.set(index, table);
-    }
-    const found = table.find(({ end }) => instant < end);
-    if (found === undefined) throw new LtsError('INTERNAL', `no offset of ${this.name} at ${instant}`);
-    this.#last = found;
-    return found;
-  }
-
-  #makeTable(start: number): OffsetPeriod[] {
-    const periods: OffsetPeriod[] = [];
-    const first = this.#offset(start);
-    let open = { start, offset: first, before: first };
-    for (let sample = start; sample < start + tableMs; sample += sampleMs) {
-      const after = this.#offset(sample + sampleMs);
-      if (after === open.offset) continue;
-      const change = this.#changeBetween(sample, sample + sampleMs, open.offset);
-      periods.push({ ...open, end: change, after });
-      open = { start: change, offset: after, before: open.offset };
-    }
-    return [...periods, { ...open, end: start + tableMs, after: open.offset }];
-  }
-
-  /**
-   * Returns the first instant, in whole seconds, whose offset is not `offset`. It lies after `low` and at or before
-   * `high`.
-   */
-  #changeBetween(low: number, high: number, offset: number): number {
-    let [before, after] = [Math.floor(low / 1_000), Math.ceil(high / 1_000)];
-    while (after - before > 1) {
-      const middle = Math.floor((before + after) / 2);
-      if (this.#offset(middle * 1_000) === offset) before = middle;
-      else after = middle;
-    }
-    return after * 1_000;
-  }
-
-  #offset(instant: number): number {
-    const match = /GMT(?:([+-])(\d{2}):(\d{2})(?::(\d{2}))?)?$/.exec(this.#format.format(instant));
-    if (match === null) throw new LtsError('INTERNAL', `no offset of ${this.name} at ${instant}`);
-    const [, sign, hours = '0', minutes = '0', seconds = '0'] = match;
-    return (sign === '-' ? -1 : 1) * ((Number(hours) * 60 + Number(minutes)) * 60 + Number(seconds)) * 1_000;
-  }
+function systemVPeriod(standard: number, instant: number): OffsetPeriod {
+  const summer = standard + hourMs;
+  const change = (year: number, month: number, offset: number): number => {
+    const lastDay = new Date(Date.UTC(year, month, 0, 2));
+    return lastDay.getTime() - lastDay.getUTCDay() * dayMs - offset;
+  };
+  const year = new Date(instant).getUTCFullYear();
+  const [spring, autumn] = [change(year, 4, standard), change(year, 10, summer)];
+  if (instant >= spring && instant < autumn)
+    return { start: spring, end: autumn, offset: summer, before: standard, after: standard };
+  const [start, end] =
+    instant < spring ? [change(year - 1, 10, summer), spring] : [autumn, change(year + 1, 4, standard)];
+  return { start, end, offset: standard, before: summer, after: summer };
 }
 
 const utcPeriod: OffsetPeriod = { start: -Infinity, end: Infinity, offset: 0, before: 0, after: 0 };
@@ -109,17 +83,24 @@ export function zoneOf(name: string): Zone {
   const key = name.toLowerCase();
   let zone = zonesByName.get(key);
   if (zone === undefined) {
-    zone = new IanaZone(name, formatOf(name));
+    zone = cachedZone(name, rulesOf(resolvedName(name)));
     zonesByName.set(key, zone);
   }
   return zone;
 }
 
-function formatOf(name: string): Intl.DateTimeFormat {
+function rulesOf(timeZone: string): Zone['at'] {
+  const [, hours, summer] = /^SystemV\/\D+(\d+)(\D+)?$/.exec(timeZone) ?? [];
+  if (summer !== undefined) return (instant) => systemVPeriod(-Number(hours) * hourMs, instant);
+  return (instant) => ianaPeriod(hours === undefined ? timeZone : `Etc/GMT+${hours}`, instant);
+}
+
+/** Resolves a name by Intl, which also knows names that Temporal refuses, such as PST and US/Pacific-New. */
+function resolvedName(name: string): string {
   // Newer versions of Intl also accept +05:30, which is no zone and would allow any number of entries.
   if (/^[A-Za-z]/.test(name)) {
     try {
-      return new Intl.DateTimeFormat('en-US', { timeZone: name, timeZoneName: 'longOffset' });
+      return new Intl.DateTimeFormat('en-US', { timeZone: name }).resolvedOptions().timeZone;
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
     }

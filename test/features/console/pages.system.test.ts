@@ -1,7 +1,9 @@
-import { readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { parse } from 'csv-parse/sync';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { packageRoot } from '../../../shared/package-root.js';
 import { systemClock } from '../../../shared/time/clock.js';
 import { startNoticeReceiver } from '../../kit/channels/notice-receiver.js';
 import { eventually } from '../../kit/eventually.js';
@@ -345,6 +347,12 @@ describe('the console', () => {
     expect(await cluster.client.get({ node_group: 'mail', task_id: 'reminder/441' })).toMatchObject({
       state: 'INSTANCE_STATE_CANCELLED',
     });
+  });
+
+  it('needs neither Temporal nor getOrInsert, which not all browsers have', () => {
+    const scripts = globSync(join(packageRoot, 'dist/services/console/web/assets/*.js'));
+    expect(scripts).not.toEqual([]);
+    expect(scripts.filter((path) => /\bTemporal\b|\.getOrInsert/.test(readFileSync(path, 'utf8')))).toEqual([]);
   });
 
   it('has caused no error and no complaint of the browser', () => {
