@@ -58,6 +58,7 @@ describe('a CSV file of jobs', () => {
     ['a space after each comma', (text: string) => text.replaceAll(/,(?! )/g, ', ')],
     ['a prefix in capitals', (text: string) => text.replace('ext_params.', 'EXT_PARAMS.')],
     ['the line of a spreadsheet', (text: string) => `sep=,\r\n${text}`],
+    ['the line of a spreadsheet and spaces', (text: string) => `sep=,\n${text.replaceAll(/,(?! )/g, ', ')}`],
     ['a title and an empty row', (text: string) => `"Jobs for March, 2030",,,\r\n,,,\r\n${text}`],
     ['comments above its header', (text: string) => `# exported on Monday, by Ada\n\n${text}`],
     ['a number as a spreadsheet may format it', (text: string) => text.replace(',5,', ',5.00E+00,')],
@@ -69,6 +70,14 @@ describe('a CSV file of jobs', () => {
 
   it('keeps a space at the beginning of a cell if the header has none', async () => {
     expect(await jobsOf('task_id,node_group,payload_text\na,g, x')).toMatchObject([{ payload: Buffer.from(' x') }]);
+  });
+
+  it.each([
+    ['any separator that it declares', 'sep=~\r\ntask_id~node_group\r\na~g'],
+    ['a very long header', `ext_params.${'x'.repeat(20_000)},task_id,node_group\n,a,g`],
+    ['lines that end in CR', ';;\rtask_id;node_group\ra;g\r'],
+  ])('may have %s', async (_name, content) => {
+    expect(await jobsOf(content)).toMatchObject([{ task_id: 'a', node_group: 'g' }]);
   });
 
   it('is refused when an open quote has swallowed more than a job can have', async () => {
@@ -96,6 +105,8 @@ describe('a CSV file of jobs', () => {
       'task_id,node_group,Remarks\na,g,checked',
       'no field "Remarks"; remove the column, or name it "ext_params.Remarks" to give its values to the runner',
     ],
+    ['task_id;group\na;g', 'line 1 is the header, and jobs have no field "group"'],
+    ['sep=;\nid;group\na;g', 'line 2 is the header, and jobs have no field "id"'],
     ['Task Id,Node Group\na,g', 'jobs have no field "Task Id" (did you mean task_id?)'],
     ['a,g\ntask_id,node_group\nb,g', 'line 1 has several cells, but the header is in line 2'],
     ['Jobs\n\ntask_id;node_group;priority\na;g;high', 'line 4 is not a job: priority is "high"'],

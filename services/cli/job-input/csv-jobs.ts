@@ -14,24 +14,16 @@ const readers: Partial<Record<FileForm, CellReader>> = { number, time: instant, 
 
 const paramsPrefix = 'ext_params.';
 
-/** Detects the dialect from the first line. Returns undefined if it is not a CSV header. */
-export function detectCsvDialect(line: string): CsvDialect | undefined {
-  if (/^\s*[{[]/.test(line)) return undefined;
-  const separator = /^"?sep=(.)"?\s*$/i.exec(line)?.[1];
-  if (separator !== undefined) return { delimiter: separator, linesBefore: 1 };
-  const delimiter = /(?:^|[,;\t|])\s*"?\s*(?:task_id|node_group)\s*"?\s*([,;\t|]|$)/i.exec(line)?.[1];
-  if (delimiter === undefined) return undefined;
-  const found = delimiter === '' ? /[,;\t|]/.exec(line)?.[0] : delimiter;
-  return { delimiter: found ?? ',', linesBefore: 0 };
-}
-
 /**
  * Detects the dialect from a header that may stand below titles, comments and empty rows. Returns undefined if the start
  * of the file has none. Throws UsageError if a line above the header could be a job.
  */
-export function detectDialectBelowTitle(start: string): CsvDialect | undefined {
-  // Names such as "Task Id" count too, so that the check of the header can say how they are written.
-  const isHeader = (names: readonly string[]): boolean =>
+export function jobsDialectOf(start: string): CsvDialect | undefined {
+  // A faulty first row counts too, and so do names such as "Task Id", so that the refusal can say what is wrong.
+  const isDeclared = /^"?sep=/i.test(start);
+  const isHeader = (names: readonly string[], isFirst: boolean): boolean =>
+    (isFirst &&
+      names.some((name, at) => /^(task_id|node_group)$/.test(name) || (isDeclared && at > 0 && name !== ''))) ||
     [/^task[ _-]?id$/, /^node[ _-]?group$/].every((form) => names.some((name) => form.test(name)));
   const dialect = findCsvHeader(start, isHeader)?.dialect;
   if (dialect === undefined) return undefined;

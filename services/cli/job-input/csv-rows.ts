@@ -7,6 +7,8 @@ export interface CsvDialect {
   delimiter: string;
   /** Number of lines before the header, such as `sep=;` of spreadsheets. */
   linesBefore: number;
+  /** Whether a space follows each separator of the header, as in hand-written files. Cells then lose leading spaces. */
+  isSpaced: boolean;
 }
 
 /** A row of a CSV file. */
@@ -18,7 +20,7 @@ export interface CsvRow {
 
 /** Streams the header and the rows that are not blank. Throws UsageError. */
 export async function* csvRows(path: string, dialect: CsvDialect): AsyncGenerator<CsvRow> {
-  const { delimiter, linesBefore } = dialect;
+  const { delimiter, linesBefore, isSpaced } = dialect;
   // Loaded on demand, because few commands read CSV.
   const { parse, CsvError } = await import('csv-parse');
   // Track the parser's line separately: parsed rows may still be unread when an error occurs.
@@ -26,7 +28,7 @@ export async function* csvRows(path: string, dialect: CsvDialect): AsyncGenerato
   const rows = parse({
     delimiter,
     info: true,
-    ltrim: await hasSpacedHeader(path, dialect),
+    ltrim: isSpaced,
     max_record_size: maxRecordBytes,
     on_record: (row: string[], { lines }) => {
       parsed = lines;
@@ -57,44 +59,40 @@ export async function* csvRows(path: string, dialect: CsvDialect): AsyncGenerato
   }
 }
 
-/** Length of the start of a file in which its format shows. */
-const startLength = 10_000;
-
-/** Reads the start of a file, whatever its encoding. Throws UsageError. */
-export async function startOf(path: string): Promise<string> {
+/** Reads the start of a file, in which its format shows, whatever its encoding. Throws UsageError. */
+export async function startOf(path: string, minLength = 0): Promise<string> {
+  const length = minLength + 10_000;
   let start = '';
-  for await (const chunk of readChunks(path)) if ((start += chunk.toString()).length > startLength) break;
-  return start.slice(0, startLength);
-}
-
-/** Searches the start of a file for a header, also below a title. `names` are in lower case. */
-export function findCsvHeader(
-  start: string,
-  isHeader: (names: readonly string[]) => boolean,
-): { names: string[]; dialect: CsvDialect } | undefined {
-  for (const [linesBefore, line] of start.split('\n').entries())
-    for (const delimiter of ',;\t|') {
-      const cells = (line.split('\r')[0] ?? '').split(delimiter);
-      const names = cells.map((cell) => cell.replaceAll('"', '').trim().toLowerCase());
-      if (isHeader(names)) return { names, dialect: { delimiter, linesBefore } };
-    }
-  return undefined;
+  for await (const chunk of readChunks(path)) if ((start += chunk.toString()).length > length) break;
+  return start.slice(0, length);
 }
 
 /**
- * Whether a space follows each separator of the header, as in hand-written files. Such spaces are then trimmed from the
- * cells too.
+ * Searches the start of a file for a header, also below a title. `names` are in lower case. `isFirst` says that only
+ * empty lines and the `sep=` of a spreadsheet are above them.
  */
-async function hasSpacedHeader(path: string, { delimiter, linesBefore }: CsvDialect): Promise<boolean> {
-  for await (const { text, number } of linesOf(path)) {
-    if (number <= linesBefore) continue;
-    const later = text
-      .split(delimiter)
-      .slice(1)
-      .filter((name) => name.trim() !== '');
-    return delimiter.trim() !== '' && later.length > 0 && later.every((name) => name.startsWith(' '));
+export function findCsvHeader(
+  start: string,
+  isHeader: (names: readonly string[], isFirst: boolean) => boolean,
+): { names: string[]; dialect: CsvDialect } | undefined {
+  const [declaration = '', declared = ''] = /^"?sep=(.)"?[^\S\n]*(?=\n)/i.exec(start) ?? [];
+  let isFirst = true;
+  for (const [linesBefore, line] of start.slice(declaration.length).split('\n').entries()) {
+    const row = line.split('\r').find((each) => /[^\s",;|]/.test(each)) ?? '';
+    for (const delimiter of `${declared},;\t|`) {
+      const names = row.split(delimiter).map((cell) => cell.replaceAll('"', '').trim().toLowerCase());
+      if (isHeader(names, isFirst)) return { names, dialect: dialectOf(row, delimiter, linesBefore) };
+    }
+    isFirst &&= line.trim() === '';
   }
-  return false;
+  return undefined;
+}
+
+/** Returns the dialect of a table that begins with this row. */
+export function dialectOf(row: string, delimiter: string, linesBefore: number): CsvDialect {
+  const later = row.split(delimiter).filter((cell, at) => at > 0 && cell.trim() !== '');
+  const isSpaced = delimiter.trim() !== '' && later.length > 0 && later.every((cell) => cell.startsWith(' '));
+  return { delimiter, linesBefore, isSpaced };
 }
 
 /** Finds the first row after this line, skipping empty lines. */

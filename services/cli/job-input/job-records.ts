@@ -1,6 +1,6 @@
 import { messageOf } from '../../../shared/errors/lts-error.js';
 import { parseExactly } from '../../../shared/text/exact-json.js';
-import { detectCsvDialect, detectDialectBelowTitle, csvRecords } from './csv-jobs.js';
+import { csvRecords, jobsDialectOf } from './csv-jobs.js';
 import { startOf } from './csv-rows.js';
 import { tooDeepMessage } from './job-from-record.js';
 import { type Line, linesOf, chunksOf } from './lines.js';
@@ -27,20 +27,18 @@ export interface JobRecord {
 export async function* recordsOf(path: string): AsyncGenerator<JobRecord> {
   const first = await firstLine(path);
   if (first === undefined) return;
-  const csv = detectCsvDialect(first.text);
-  if (csv !== undefined) yield* csvRecords(path, csv);
-  else if (/^\s*\[/.test(first.text) || startsMultilineObject(first.text)) yield* objectsOf(path);
+  if (/^\s*\[/.test(first.text) || startsMultilineObject(first.text)) yield* objectsOf(path);
   else if (/^\s*\{/.test(first.text))
     for await (const { text, number } of linesOf(path)) yield record(text, `line ${number}`);
-  else yield* yamlOrTitledRecords(path, first);
+  else yield* yamlOrCsvRecords(path, first);
 }
 
-/** Streams the jobs of YAML, or of CSV below a title. Both may begin with a comment. */
-async function* yamlOrTitledRecords(path: string, first: Line): AsyncGenerator<JobRecord> {
-  const start = await startOf(path);
+/** Streams the jobs of YAML or CSV. Both may begin with a comment. */
+async function* yamlOrCsvRecords(path: string, first: Line): AsyncGenerator<JobRecord> {
+  const start = await startOf(path, first.text.length);
   const yamlAt = start.search(yamlStart);
   // A payload in YAML may contain the header of a CSV file.
-  const csv = detectDialectBelowTitle(yamlAt === -1 ? start : start.slice(0, yamlAt));
+  const csv = jobsDialectOf(yamlAt === -1 ? start : start.slice(0, yamlAt));
   if (csv !== undefined) yield* csvRecords(path, csv);
   else if (/^\s*#/.test(first.text) || yamlStart.test(first.text)) yield* yamlRecords(path);
   else

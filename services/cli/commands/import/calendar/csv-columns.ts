@@ -1,5 +1,5 @@
 import { quoted } from '../../../../../shared/errors/quoted.js';
-import { type CsvDialect, type CsvRow, findCsvHeader } from '../../../job-input/csv-rows.js';
+import { type CsvDialect, type CsvRow, dialectOf, findCsvHeader } from '../../../job-input/csv-rows.js';
 import { UsageError } from '../../../usage-error.js';
 import type { ColumnRole } from '../options.js';
 import { isDate, parseFlag } from './csv-cells.js';
@@ -57,7 +57,8 @@ export function findTable(start: string, given: GivenRoles): { dialect: CsvDiale
         throw new UsageError(`line ${odd + 1} is neither a header nor a row with a date such as 2026-12-31`);
       const headerAt = before.findLastIndex((each) => cellsOf(each, delimiter).some(Boolean));
       const hasHeader = headerAt !== -1 && cellsOf(before[headerAt] ?? '', delimiter).length >= cells.length;
-      return { dialect: { delimiter, linesBefore: hasHeader ? headerAt : at }, hasHeader };
+      const first = hasHeader ? headerAt : at;
+      return { dialect: dialectOf(lines[first] ?? '', delimiter, first), hasHeader };
     }
   throw new UsageError(
     'line 1 is neither BEGIN:VCALENDAR nor a header of CSV, such as date,until,open,note, and no date follows',
