@@ -64,7 +64,7 @@ export class Target {
     if (tries * ownerPollMs >= Math.min(ownerTimeoutMs, this.#timeoutMs)) return results;
     const byOwner = new Map<string, number[]>();
     for (const [at, { reason, owner, may_be_stored: mayBeStored }] of results.entries())
-      if (lacksOwner(reason) && !mayBeStored) byOwner.set(owner, [...(byOwner.get(owner) ?? []), at]);
+      if (lacksOwner(reason) && !mayBeStored) byOwner.getOrInsert(owner, []).push(at);
     for (const [owner, places] of byOwner) {
       if (owner === '' || tries >= maxHops) await this.#clock.sleep(ownerPollMs);
       const left = places.map((at) => jobs[at] as Job);
@@ -105,9 +105,7 @@ export class Target {
   }
 
   #clientAt(address: string): Client {
-    const client = this.#open.get(address) ?? openClient(Client, address, this.access);
-    this.#open.set(address, client);
-    return client;
+    return this.#open.getOrInsertComputed(address, () => openClient(Client, address, this.access));
   }
 }
 

@@ -33,8 +33,7 @@ export function pages(basePath: string, answersFor: (context: Context) => Promis
     const language = isChinese ? 'zh-CN' : 'en';
     const source = listSourceOf(context.req.path.slice(basePath.length));
     const name = `${language} ${source}`;
-    const document = documents.get(name) ?? documentIn(language, source, basePath);
-    documents.set(name, document);
+    const document = documents.getOrInsertComputed(name, () => documentIn(language, source, basePath));
     return sendDocument(context, document, answersFor(context));
   });
   return app;

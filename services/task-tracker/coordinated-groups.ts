@@ -68,8 +68,7 @@ export class CoordinatedGroups {
     const call = { name: 'AdminService/ListNodes', request: { to_coordinate: true } } as const;
     const deadline = this.#deps.clock.now() + callTimeoutMs;
     try {
-      const client = this.#clients.get(address) ?? openClient(Client, address, this.#deps.access);
-      this.#clients.set(address, client);
+      const client = this.#clients.getOrInsertComputed(address, () => openClient(Client, address, this.#deps.access));
       const answer = await answerOf((done) => startCall(client, call, deadline, done));
       const { nodes } = answer as ResponseOf<typeof call.name>;
       return nodes.flatMap((node) => (node.needs_coordinator ? node.node_group : []));

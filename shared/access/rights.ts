@@ -17,19 +17,17 @@ export class Rights {
       const [, name, group = '*'] = grantForm.exec(String(grant)) ?? [];
       if (!isRole(name) || group === '') continue;
       this.grants.push(String(grant));
-      for (const role of withIncluded(name)) this.#groups.set(role, [...(this.#groups.get(role) ?? []), group]);
+      for (const role of withIncluded(name)) this.#groups.getOrInsert(role, []).push(group);
     }
   }
 
   /** Returns the groups in which the caller has one of these roles. */
   groupsOf(roles: readonly Role[]): GroupSet {
     const key = roles.join();
-    let set = this.#sets.get(key);
-    if (set === undefined) {
-      set = new GroupSet(roles.flatMap((role) => this.#groups.get(role) ?? []));
-      this.#sets.set(key, set);
-    }
-    return set;
+    return this.#sets.getOrInsertComputed(
+      key,
+      () => new GroupSet(roles.flatMap((role) => this.#groups.get(role) ?? [])),
+    );
   }
 }
 

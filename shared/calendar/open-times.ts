@@ -42,8 +42,9 @@ export class OpenTimes {
     const ofBases = this.bases.map((base) => base.rangesOf(day));
     const rules = this.#rules.deciding(day);
     const causes = `${rules.join()} ${ofBases.map(idOf).join()}`;
-    const ranges = this.#byCauses.get(causes) ?? this.#rules.apply(rules, ofBases.reduce(intersection, wholeDay));
-    this.#byCauses.set(causes, ranges);
+    const ranges = this.#byCauses.getOrInsertComputed(causes, () =>
+      this.#rules.apply(rules, ofBases.reduce(intersection, wholeDay)),
+    );
     this.#byDay.set(day, ranges);
     return ranges;
   }
@@ -69,8 +70,7 @@ const rangeIds = new WeakMap<readonly DayRange[], number>();
 let lastRangeId = 0;
 
 function idOf(ranges: readonly DayRange[]): number {
-  if (!rangeIds.has(ranges)) rangeIds.set(ranges, ++lastRangeId);
-  return rangeIds.get(ranges) as number;
+  return rangeIds.getOrInsertComputed(ranges, () => ++lastRangeId);
 }
 
 /** Resolved calendars by namespace, because the name of a base may mean another calendar in each. */

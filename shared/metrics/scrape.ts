@@ -44,8 +44,7 @@ export class Scrape {
   }
 
   #find(name: Name, values: readonly string[]): [series: Map<string, number | Histogram>, key: string] {
-    let series = this.#samples.get(name);
-    if (series === undefined) this.#samples.set(name, (series = new Map()));
+    const series = this.#samples.getOrInsertComputed(name, () => new Map());
     const { labels } = families[name];
     let key = '';
     for (let at = 0; at < labels.length; at++)
@@ -83,8 +82,7 @@ export function joinMetrics(...texts: readonly string[]): string {
   for (const block of texts.join('').split(/(?<=\n)(?=# HELP )/)) {
     const [help = '', type = '', ...samples] = block.split('\n').slice(0, -1);
     if (help === '') continue;
-    const series = byHead.get(`${help}\n${type}\n`) ?? new Map<string, number>();
-    byHead.set(`${help}\n${type}\n`, series);
+    const series = byHead.getOrInsertComputed(`${help}\n${type}\n`, () => new Map());
     for (const sample of samples) {
       const cut = sample.lastIndexOf(' ');
       const [key, value] = [sample.slice(0, cut), Number(sample.slice(cut))];

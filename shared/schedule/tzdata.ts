@@ -7,8 +7,7 @@ export const tzdataVersion: string = process.versions.tz ?? '';
  */
 export function tzdataDiffers(trackers: Iterable<readonly [nodeId: string, version: string]>): string | undefined {
   const nodesBy = new Map<string, string[]>();
-  for (const [nodeId, version] of trackers)
-    if (version !== '') nodesBy.set(version, [...(nodesBy.get(version) ?? []), nodeId]);
+  for (const [nodeId, version] of trackers) if (version !== '') nodesBy.getOrInsert(version, []).push(nodeId);
   if (nodesBy.size < 2) return undefined;
   const named = [...nodesBy]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))

@@ -42,7 +42,7 @@ function grouped<Item extends Command | Option>(
     const key = item instanceof Option ? item.attributeName() : item.name();
     const own = headingOf(key, headings);
     const heading = own === undefined ? plainHeading(item) : `${own}:`;
-    groups.set(heading, [...(groups.get(heading) ?? []), item]);
+    groups.getOrInsert(heading, []).push(item);
   }
   return groups;
 }

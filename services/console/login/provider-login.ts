@@ -57,9 +57,7 @@ export function providerLogin({ access = '', basePath }: ConsoleConfig, deps: Pr
     const { CodeFlow: Flow } = await import('./code-flow.js');
     const provider = offered().find((each) => each.name === name);
     if (provider === undefined) throw new Error('keys.json of the console has no such provider with a clientId');
-    const flow = flows.get(provider) ?? new Flow(provider, access);
-    flows.set(provider, flow);
-    return flow;
+    return flows.getOrInsertComputed(provider, () => new Flow(provider, access));
   };
   // A provider accepts only the addresses that are registered with it, so the header Host need not be trusted. Each has its
   // own, so that none is sent the code of another (RFC 9700, section 4.4.2.2).

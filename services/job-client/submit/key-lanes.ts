@@ -30,9 +30,7 @@ export class KeyLanes {
   /** Puts a job behind the others of its order key, if it has one and may be stored. */
   join(job: PendingJob): void {
     if (job.orderKey === undefined || job.noFailStore) return;
-    const lane = this.#lanes.get(job.orderKey);
-    if (lane === undefined) this.#lanes.set(job.orderKey, { jobs: [job], sending: 0, batch: undefined });
-    else lane.jobs.push(job);
+    this.#lanes.getOrInsert(job.orderKey, { jobs: [], sending: 0, batch: undefined }).jobs.push(job);
   }
 
   /** Returns the jobs of the same order key that were submitted before this one. */

@@ -79,14 +79,8 @@ function byAddress(jobs: PendingJob[], search: OwnerSearch): Map<string, Pending
   const addressOf = new Map<string, string>();
   const groups = new Map<string, PendingJob[]>();
   for (const job of jobs) {
-    let address = addressOf.get(job.nodeGroup);
-    if (address === undefined) {
-      address = search.pick(job.nodeGroup) ?? '';
-      addressOf.set(job.nodeGroup, address);
-    }
-    const group = groups.get(address);
-    if (group === undefined) groups.set(address, [job]);
-    else group.push(job);
+    const address = addressOf.getOrInsertComputed(job.nodeGroup, () => search.pick(job.nodeGroup) ?? '');
+    groups.getOrInsert(address, []).push(job);
   }
   return groups;
 }
@@ -179,8 +173,9 @@ function onAnswer(
     }
     left.jobs.push(job);
     if (result.outcome === 'SUBMIT_OUTCOME_NOT_OWNER') {
-      const progress = followed.get(job.nodeGroup) ?? search.follow(job.nodeGroup, address, result.owner);
-      followed.set(job.nodeGroup, progress);
+      const progress = followed.getOrInsertComputed(job.nodeGroup, () =>
+        search.follow(job.nodeGroup, address, result.owner),
+      );
       if (progress) return;
     } else failed = result.reason as Reason;
     left.progress = false;

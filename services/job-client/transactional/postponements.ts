@@ -55,14 +55,13 @@ export class Postponements {
    * first refusal of that.
    */
   postpone(row: WaitingRow, lanes?: readonly string[]): number | undefined {
-    const group: Postponement = this.#groups.get(row.node_group) ?? {
+    const group = this.#groups.getOrInsertComputed(row.node_group, () => ({
       tries: 0,
       until: undefined,
       isWholeGroup: false,
       heldLanes: new Set(),
       rows: new Map(),
-    };
-    this.#groups.set(row.node_group, group);
+    }));
     if (lanes === undefined) group.isWholeGroup = true;
     else hold(group, Number(row.seq), lanes);
     if (group.until !== undefined) return undefined;

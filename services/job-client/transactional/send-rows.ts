@@ -62,8 +62,7 @@ export async function sendRows(
       const { bytes, keys } = readRow(row, deps.namespace ?? '');
       const round = Math.max(...keys.map((key) => usedRounds.get(key) ?? 0));
       for (const key of keys) usedRounds.set(key, round + 1);
-      const rounds = roundsByGroup.get(row.node_group) ?? [];
-      roundsByGroup.set(row.node_group, rounds);
+      const rounds = roundsByGroup.getOrInsert(row.node_group, []);
       (rounds[round] ??= []).push({ row, bytes, lanes: keys.length > 1 ? keys : [...keys, 'no key'] });
     } catch (error) {
       answers.push({ row, kind: 'refused', error: errorText(toLtsError(error)) });

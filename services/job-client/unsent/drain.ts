@@ -160,9 +160,7 @@ export class Drain {
     for (const outcome of outcomes) {
       if (outcome.kind === 'unreached') continue;
       const { nodeGroup } = splitKey(outcome.entry.key);
-      const of = groups.get(nodeGroup);
-      if (of === undefined) groups.set(nodeGroup, [outcome]);
-      else of.push(outcome);
+      groups.getOrInsert(nodeGroup, []).push(outcome);
     }
     for (const [group, of] of groups) {
       const ids = of.map(({ entry }) => entry.id);

@@ -38,8 +38,7 @@ export class Pass {
         this.hold(entry, orderKey);
         return false;
       }
-      const group = taken.get(nodeGroup) ?? { count: 0, room: Infinity };
-      taken.set(nodeGroup, group);
+      const group = taken.getOrInsert(nodeGroup, { count: 0, room: Infinity });
       const room = Math.min(group.room, poison.room(nodeGroup, entry.id, group.count, now));
       if (tasks.has(entry.key) || room === 0) {
         this.hold(entry, orderKey);

@@ -35,11 +35,8 @@ export function demandOf({ type, policy }: Demanding): string {
   const column = demandColumn(policy);
   if (column === undefined) return type;
   if (demandsByColumn.size >= maxCached) demandsByColumn.clear();
-  let byType = demandsByColumn.get(column);
-  if (byType === undefined) demandsByColumn.set(column, (byType = new Map<string, string>()));
-  let demand = byType.get(type);
-  if (demand === undefined) byType.set(type, (demand = type + afterType + column));
-  return demand;
+  const byType = demandsByColumn.getOrInsertComputed(column, () => new Map());
+  return byType.getOrInsertComputed(type, () => type + afterType + column);
 }
 
 /** Parses a demand. */

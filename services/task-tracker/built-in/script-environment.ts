@@ -88,7 +88,7 @@ function variablesOf(kind: 'PARAM' | 'INPUT', values: Values, log: RunnerLog): V
   for (const [name, value] of Object.entries(values)) {
     const variable = `JOB_${kind}_${name.toUpperCase().replaceAll(/[^A-Z0-9_]/g, '_')}`;
     variables[variable] = value;
-    names.set(variable, [...(names.get(variable) ?? []), name]);
+    names.getOrInsert(variable, []).push(name);
   }
   for (const [variable, sharing] of names)
     if (sharing.length > 1)

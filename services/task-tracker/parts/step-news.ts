@@ -23,8 +23,7 @@ export class StepNews {
 
   /** Calls the listener at each end, until the returned function is called. */
   listen(runId: string, listener: Listener): () => void {
-    const listeners = this.#listeners.get(runId) ?? new Set();
-    this.#listeners.set(runId, listeners.add(listener));
+    const listeners = this.#listeners.getOrInsert(runId, new Set()).add(listener);
     return () => {
       if (listeners.delete(listener) && listeners.size === 0) this.#listeners.delete(runId);
     };

@@ -149,8 +149,7 @@ export class Results {
     if (taken.length === 0) return undefined;
     const sequence = ++this.#sequence;
     this.#awaitsFirstAck = sequence === 1 && chars >= maxCharsPerFrame;
-    let frames = this.#inFlight.get(stream);
-    if (frames === undefined) this.#inFlight.set(stream, (frames = new Map()));
+    const frames = this.#inFlight.getOrInsertComputed(stream, () => new Map());
     frames.set(sequence, taken);
     return { results: { sequence, results, predecessors: [...predecessors] } };
   }

@@ -10,11 +10,7 @@ export class Epochs {
 
   /** Raises the remembered epoch. Returns the remembered one if it is higher, or the same from another rewind. */
   raise(storeId: string, partition: number, epoch: number, rewoundAt = 0): number | undefined {
-    let partitions = this.#epochsByStore.get(storeId);
-    if (partitions === undefined) {
-      partitions = new Map();
-      this.#epochsByStore.set(storeId, partitions);
-    }
+    const partitions = this.#epochsByStore.getOrInsertComputed(storeId, () => new Map());
     const remembered = partitions.get(partition);
     if (remembered === undefined || epoch > remembered.epoch) partitions.set(partition, { epoch, rewoundAt });
     else if (epoch < remembered.epoch || rewoundAt !== remembered.rewoundAt) return remembered.epoch;

@@ -130,8 +130,7 @@ export class TokenKeys {
     const source = address === undefined ? discovered : { address };
     if (source === undefined) return { keys, remote: undefined };
     const key = JSON.stringify(source);
-    const remote = this.#remotes.get(key) ?? new RemoteKeys(source, this.#clock);
-    this.#remotes.set(key, remote);
+    const remote = this.#remotes.getOrInsertComputed(key, () => new RemoteKeys(source, this.#clock));
     remote.refreshIfStale();
     return { keys, remote };
   }

@@ -44,8 +44,7 @@ export class LocalRegistryHub {
 
   /** Gives the owner a place at the end of the queue. */
   enqueue(name: string, owner: object, candidateId: string): LocalNode {
-    const queue = this.#queues.get(name) ?? { next: 0, nodes: [] };
-    this.#queues.set(name, queue);
+    const queue = this.#queues.getOrInsert(name, { next: 0, nodes: [] });
     const node = { owner, candidateId, sequence: queue.next++ };
     queue.nodes.push(node);
     this.#changed();

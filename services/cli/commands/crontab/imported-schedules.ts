@@ -31,7 +31,7 @@ export function matchEntries(
   const families = new Map<string, Schedule__Output[]>();
   for (const schedule of imported) {
     const first = firstIdOf(idOf(schedule));
-    families.set(first, [...(families.get(first) ?? []), schedule]);
+    families.getOrInsert(first, []).push(schedule);
   }
   const relatives = (entry: CronEntry): Schedule__Output[] =>
     taskIdsOf(entry, place).flatMap((id) => families.get(id) ?? []);

@@ -121,8 +121,7 @@ function jobsOf(settings: readonly Setting[]): Map<string, Setting[]> {
   for (const [path, value] of settings) {
     const [name, ...rest] = path.slice(2);
     if (name === undefined || keyOf(path.slice(0, 2)) !== 'elasticjob.jobs') continue;
-    if (!jobs.has(name)) jobs.set(name, []);
-    jobs.get(name)?.push([rest, value]);
+    jobs.getOrInsert(name, []).push([rest, value]);
   }
   return jobs;
 }

@@ -40,7 +40,7 @@ export function applicationsOf(files: readonly string[]): SpringFile[][] {
   const groups = new Map<string | number, string[]>();
   for (const [at, file] of files.entries()) {
     const key = fileForm.test(basename(file)) ? dirname(resolve(file)) : at;
-    groups.set(key, [...(groups.get(key) ?? []), file]);
+    groups.getOrInsert(key, []).push(file);
   }
   const profileOf = (file: string): string | undefined => fileForm.exec(basename(file))?.[1];
   return [...groups].map(([folder, named]) => {

@@ -27,7 +27,7 @@ export function showConfig(
       shown[service.name] = effectiveSettings(settingsOf(service), loadServiceSettings(service, given));
     } catch (error) {
       if (!(error instanceof LtsError)) throw error;
-      wrong.set(error.message, [...(wrong.get(error.message) ?? []), service.name]);
+      wrong.getOrInsert(error.message, []).push(service.name);
     }
   }
   for (const [problems, names] of wrong)

@@ -31,7 +31,7 @@ export class NodeResources {
     this.#processes = new Map();
     for (const worker of this.isOffered ? workers : []) {
       const { nodeId } = worker.identity;
-      this.#processes.set(nodeId, [...(this.#processes.get(nodeId) ?? []), worker]);
+      this.#processes.getOrInsert(nodeId, []).push(worker);
     }
   }
 
@@ -59,8 +59,7 @@ export class NodeResources {
 
   /** Books a start that is being committed. Returns the callback for the end of the commit. */
   begin(needs: Amounts, nodeId: string): () => void {
-    const underWay = this.#underWay.get(nodeId) ?? { starts: 0, needs: new Totals() };
-    this.#underWay.set(nodeId, underWay);
+    const underWay = this.#underWay.getOrInsertComputed(nodeId, () => ({ starts: 0, needs: new Totals() }));
     underWay.starts++;
     underWay.needs.change(needs, 1);
     return () => {
@@ -83,7 +82,7 @@ export class NodeResources {
       const lack = this.lack(claim.needs, worker);
       if (best === undefined || lack < best.lack) best = { nodeId: worker.identity.nodeId, lack };
     }
-    if (best !== undefined) this.#claims.set(best.nodeId, [...(this.#claims.get(best.nodeId) ?? []), claim]);
+    if (best !== undefined) this.#claims.getOrInsert(best.nodeId, []).push(claim);
   }
 
   dropClaims(): void {

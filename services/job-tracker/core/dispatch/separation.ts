@@ -62,8 +62,7 @@ export class Separation {
 
   /** Counts a start that is being committed. Returns the callback for the end of the commit. */
   begin(risk: LossRisk, worker: Worker): () => void {
-    let starting = this.#starting.get(worker);
-    if (starting === undefined) this.#starting.set(worker, (starting = { all: 0, lostBefore: 0, lastChance: 0 }));
+    const starting = this.#starting.getOrInsert(worker, { all: 0, lostBefore: 0, lastChance: 0 });
     const count = (by: 1 | -1): void => {
       starting.all += by;
       if (risk !== 'fragile') starting.lostBefore += by;

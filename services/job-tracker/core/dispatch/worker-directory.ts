@@ -64,9 +64,7 @@ export class WorkerDirectory {
   }
 
   ofGroup(group: string): GroupWorkers {
-    let workers = this.#byGroup.get(group);
-    if (workers === undefined) this.#byGroup.set(group, (workers = new GroupWorkers(this.#clock)));
-    return workers;
+    return this.#byGroup.getOrInsertComputed(group, () => new GroupWorkers(this.#clock));
   }
 
   all(): Iterable<Worker> {

@@ -268,25 +268,20 @@ export class FeedbackDelivery {
   }
 
   #group(name: string): Group {
-    let group = this.#groups.get(name);
-    if (group === undefined) {
-      group = {
-        receivers: new Set(),
-        waiting: new Map(),
-        fresh: [],
-        inFlight: new Map(),
-        settling: new Set(),
-        readUpTo: 0,
-        nextReadFromOldest: false,
-        mayHaveMore: true,
-        reading: false,
-        isPlanned: false,
-        generation: 0,
-        passedOver: undefined,
-      };
-      this.#groups.set(name, group);
-    }
-    return group;
+    return this.#groups.getOrInsertComputed(name, () => ({
+      receivers: new Set(),
+      waiting: new Map(),
+      fresh: [],
+      inFlight: new Map(),
+      settling: new Set(),
+      readUpTo: 0,
+      nextReadFromOldest: false,
+      mayHaveMore: true,
+      reading: false,
+      isPlanned: false,
+      generation: 0,
+      passedOver: undefined,
+    }));
   }
 
   #discardAndReread(group: Group): void {

@@ -73,14 +73,13 @@ export class UnclaimedFeedback {
     );
     for (const group of this.#groups.keys()) if (!owed.has(group)) this.#groups.delete(group);
     for (const [submitNodeGroup, count] of owed) {
-      const known = this.#groups.get(submitNodeGroup) ?? {
+      const known = this.#groups.getOrInsertComputed(submitNodeGroup, () => ({
         submitNodeGroup,
         owed: count,
         since: this.#clock.now(),
         begunAt: now,
         logged: false,
-      };
-      this.#groups.set(submitNodeGroup, known);
+      }));
       // A receiver that polls is not connected.
       if (count < known.owed && !known.logged) known.begunAt = now;
       known.owed = count;

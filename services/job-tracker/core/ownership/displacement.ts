@@ -26,8 +26,7 @@ export class Displacement {
     if (!this.#ports.reachesRegistry()) return false;
     if (!this.#ports.isLive(holder)) return true;
     const now = this.#ports.clock.monotonic();
-    const since = this.#waitingSince.get(partition) ?? now;
-    this.#waitingSince.set(partition, since);
+    const since = this.#waitingSince.getOrInsert(partition, now);
     return now - since >= this.#ports.displaceAfterMs;
   }
 

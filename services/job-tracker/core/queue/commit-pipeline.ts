@@ -190,8 +190,7 @@ export class CommitPipeline {
   bundleOf(transition: Transition): Bundle | undefined {
     if (transition.kind !== 'admit' || transition.policy.limitKey === undefined) return undefined;
     const key = `${transition.nodeGroup}\n${transition.policy.limitKey}`;
-    if (!this.#bundles.has(key)) this.#bundles.set(key, { lastOrder: -1 });
-    return this.#bundles.get(key);
+    return this.#bundles.getOrInsert(key, { lastOrder: -1 });
   }
 
   /** Calls the listener for each new transition before it is stored. The returned function removes the listener. */

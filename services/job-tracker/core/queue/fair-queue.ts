@@ -90,9 +90,7 @@ export class FairQueue<T extends Queued> {
   }
 
   #enter(lanes: Map<string, Lane<T>>, item: T): void {
-    const lane = lanes.get(item.lane);
-    if (lane === undefined) lanes.set(item.lane, { items: [item], head: 0 });
-    else lane.items.push(item);
+    lanes.getOrInsert(item.lane, { items: [], head: 0 }).items.push(item);
   }
 
   #takeTurns(lanes: Map<string, Lane<T>>): T[] {

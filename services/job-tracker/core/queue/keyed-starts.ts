@@ -11,7 +11,7 @@ export function withoutUnfairStarts(transitions: Transition[]): Transition[] {
   let someLackSlot = false;
   for (const admit of transitions.filter(isKeyed)) {
     const name = `${admit.nodeGroup}\n${admit.policy.limitKey}`;
-    if (byKey.get(name)?.push(admit) === undefined) byKey.set(name, [admit]);
+    byKey.getOrInsert(name, []).push(admit);
     someLackSlot ||= admit.start === undefined && admit.dueAt <= admit.createdAt;
   }
   const waiting = new Set<Transition>();

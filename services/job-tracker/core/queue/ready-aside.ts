@@ -25,9 +25,8 @@ export class RowsAside {
     if ((this.#bySeq.get(row.seq)?.attempts ?? -1) >= row.attempts) return true;
     this.remove(row.seq);
     if (this.size >= maxRows) return false;
-    const queue = this.#queues.get(queueOf(row)) ?? [];
+    const queue = this.#queues.getOrInsert(queueOf(row), []);
     queue.splice(queue.findLastIndex((each) => compareReady(each, row) < 0) + 1, 0, row);
-    this.#queues.set(queueOf(row), queue);
     this.#bySeq.set(row.seq, row);
     return true;
   }

@@ -27,7 +27,7 @@ export class RunningParts {
   /** Resolves when no part of the run is on a worker, or its partition is not owned any more. */
   stopped(runId: string): Promise<void> {
     if (!this.has(runId)) return Promise.resolve();
-    return new Promise((resolve) => this.#waiting.set(runId, [...(this.#waiting.get(runId) ?? []), resolve]));
+    return new Promise((resolve) => this.#waiting.getOrInsert(runId, []).push(resolve));
   }
 }
 

@@ -57,7 +57,7 @@ export class RunEnds {
   watch({ instance_id: id, node_group: group }: AwaitedRun__Output, done: Waiter['done']): Timer {
     this.#deps.ownership.require(group);
     const waiter = { group, done };
-    this.#waiters.set(id, (this.#waiters.get(id) ?? new Set<Waiter>()).add(waiter));
+    this.#waiters.getOrInsert(id, new Set()).add(waiter);
     this.#remembersUntil = this.#deps.clock.monotonic() + rememberMs;
     const isLive = this.#recent.isLive(id, group) || this.#deps.groups.executions.get(id)?.nodeGroup === group;
     if (!isLive) this.#check(id, false);
@@ -66,7 +66,7 @@ export class RunEnds {
 
   /** Calls back whenever a commit of this tracker has ended one of the runs. Unlike `watch`, it reads nothing. */
   listen(ids: readonly string[], onEnd: () => void): Timer {
-    for (const id of ids) this.#listeners.set(id, (this.#listeners.get(id) ?? new Set<() => void>()).add(onEnd));
+    for (const id of ids) this.#listeners.getOrInsert(id, new Set()).add(onEnd);
     const cancel = (): void => {
       for (const id of ids) {
         const listeners = this.#listeners.get(id);

@@ -141,9 +141,7 @@ export class KeptJournal {
 
   /** Counts a step once. Throws if even the reserve of the run is used up. */
   quotaOf(name: string): Quota {
-    const quota = this.#quotas.get(name) ?? this.limits.count();
-    this.#quotas.set(name, quota);
-    return quota;
+    return this.#quotas.getOrInsertComputed(name, () => this.limits.count());
   }
 
   /** @param message the message that the entry consumes */

@@ -173,12 +173,11 @@ export class FailureHandlers {
     const since = new Map(
       [...handlers].map(([type, entry]) => [type, Math.min(known.get(type) ?? entry.changedAt, startedAt)]),
     );
-    const progress: Progress = this.#progress.get(group) ?? {
+    const progress = this.#progress.getOrInsertComputed(group, () => ({
       owned,
       readUntil: stored?.value.readUntil ?? 0,
       done: new Map(),
-    };
-    this.#progress.set(group, progress);
+    }));
     const from = Math.min(Math.max(progress.readUntil, Math.min(...since.values())), startedAt);
     let admitted = 0;
     const handle = async (run: InstanceRow): Promise<void> => {

@@ -77,7 +77,7 @@ export async function listPeriods(deps: PeriodListDeps, schedule: Schedule, name
   const bySlot = new Map<number, LastRun[]>();
   for (const run of [...stored, ...keptRuns(await deps.store.status.findLastRuns(row.sched))]) {
     const slot = run.period && unitOfPeriod(rule, run.period);
-    if (slot !== undefined) bySlot.set(slot, [...(bySlot.get(slot) ?? []), run]);
+    if (slot !== undefined) bySlot.getOrInsert(slot, []).push(run);
   }
   const [first, last] = named ?? [
     Math.min(unitFor(rule, new RanTimes(row).since) + 1, ...bySlot.keys()),

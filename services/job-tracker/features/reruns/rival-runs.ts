@@ -93,8 +93,7 @@ export class RivalRuns {
     if (row.parent !== undefined) return undefined;
     const [job = Buffer.alloc(0)] = row.scheduledAt > 0 ? [] : await this.#store.status.findJobs([row.id]);
     if (row.scheduledAt === 0 && !decodeJob(job).data_period) return undefined;
-    const read = this.#tasks.get(row.taskId) ?? this.#read(row);
-    this.#tasks.set(row.taskId, read);
+    const read = this.#tasks.getOrInsertComputed(row.taskId, () => this.#read(row));
     return (await read).get(row.id);
   }
 
@@ -111,9 +110,8 @@ export class RivalRuns {
         const period = run.period ?? given;
         if (!period) continue;
         const key = `${period.from} ${period.until}`;
-        const runs = byPeriod.get(key) ?? [];
+        const runs = byPeriod.getOrInsert(key, []);
         runs.push(run);
-        byPeriod.set(key, runs);
         byRun.set(run.id, runs);
       }
     return byRun;

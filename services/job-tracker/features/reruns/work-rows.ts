@@ -129,8 +129,7 @@ export class WorkRows {
       const subject = hasShards && numberForm.test(part.taskId) ? 'shard' : 'part';
       const place = pathOf(within, batchOf(part) ?? '');
       const key = `${fate} ${subject} ${place}`;
-      if (!groups.has(key)) groups.set(key, { fate, subject, place, parts: [] });
-      groups.get(key)?.parts.push(part);
+      groups.getOrInsert(key, { fate, subject, place, parts: [] }).parts.push(part);
     }
     return [...groups.values()]
       .flatMap((each) => listed(each.fate, each.subject, namesOf(each.parts), { within: each.place, at_least: isCut }))

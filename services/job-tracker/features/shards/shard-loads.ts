@@ -84,13 +84,12 @@ export class ShardLoads {
     if (execution?.fence !== fence || execution.nodeGroup !== nodeGroup)
       throw new LtsError('ATTEMPT_OVER', `the attempt is not the current one of run ${id} in group ${nodeGroup}`);
     const group = groups.group(nodeGroup, partition);
-    const loads: GroupLoads = this.#groups.get(group) ?? {
+    const loads = this.#groups.getOrInsertComputed(group, () => ({
       schedules: new Map(),
       runs: new Map(),
       readAt: -Infinity,
       lastCall: Promise.resolve(),
-    };
-    this.#groups.set(group, loads);
+    }));
     const placed = loads.lastCall.then(() => this.#place(loads, request, execution.attempt > 1));
     loads.lastCall = placed.catch(() => undefined);
     return placed;

@@ -35,7 +35,7 @@ export class Route {
     for (const { kind, node_group: group, subject, values, rule } of own) {
       if (kind !== 'FAILED' && kind !== 'TIMED_OUT') continue;
       for (const jobs of subject === '' ? [''] : [`task ${subject}`, `type ${values['type']}`])
-        counting.set(`${group} ${jobs}`, (counting.get(`${group} ${jobs}`) ?? new Set<string>()).add(rule));
+        counting.getOrInsert(`${group} ${jobs}`, new Set()).add(rule);
     }
     const isTold = (summary: Problem): boolean =>
       failureSummaries.includes(summary.kind) &&

@@ -155,7 +155,7 @@ export class EndsReader {
         }
     };
     const byTask = new Map<string, Rule[]>();
-    for (const rule of rules) byTask.set(rule.task_id, [...(byTask.get(rule.task_id) ?? []), rule]);
+    for (const rule of rules) byTask.getOrInsert(rule.task_id, []).push(rule);
     await each({ nodeGroup: '', states: failedStates }, async ({ tallies, suspects, periods, before }, run) => {
       if (run.period && (before.periods || run.endedAt >= this.#startedAt)) await openPeriods(store, periods, run, now);
       for (const task of ['', run.taskId]) for (const rule of byTask.get(task) ?? []) tallies.countFor(rule, run, now);

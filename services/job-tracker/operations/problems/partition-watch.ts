@@ -228,9 +228,7 @@ export class PartitionWatch {
     const lists = new Map<number, T[]>();
     for (const item of items) {
       const partition = this.#deps.groups.partitionOf(groupOf(item));
-      const list = lists.get(partition) ?? [];
-      lists.set(partition, list);
-      list.push(item);
+      lists.getOrInsert(partition, []).push(item);
     }
     return lists;
   }

@@ -36,7 +36,7 @@ export function openPeriodNames(catalog: Catalog): Map<string, string[]> {
     for (const { rule, slots, problem } of value.periods ?? []) {
       const task = `${problem.node_group} ${problem.subject}`;
       const own = slots.slice(0, maxListedRanges).map((range) => nameOfRange(rule, range));
-      if (own.length > 0) names.set(task, [...(names.get(task) ?? []), ...own]);
+      if (own.length > 0) names.getOrInsert(task, []).push(...own);
     }
   return names;
 }

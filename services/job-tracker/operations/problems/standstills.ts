@@ -127,8 +127,7 @@ export class Standstills {
     const open = new Set(own.map(({ check }) => check));
     for (const task of guarded.all()) {
       const name = `schedule ${taskName(task.nodeGroup, task.taskId)}`;
-      if (!this.#busySince.has(task)) this.#busySince.set(task, now);
-      const isBusy = Math.abs(now - (this.#busySince.get(task) ?? now)) >= stallMs;
+      const isBusy = Math.abs(now - this.#busySince.getOrInsert(task, now)) >= stallMs;
       if (isBusy || open.has(name) || task.runs.some(({ id }) => stalled.has(id)))
         checks.set(name, () => this.#blockedSchedule(task, stalled));
     }

@@ -38,9 +38,7 @@ export async function listTypes(
   const ofTypes = new Map<string, CountedRuns[]>();
   for (const row of rows) {
     const key = `${row.nodeGroup}\n${row.type}`;
-    const known = ofTypes.get(key);
-    if (known === undefined) ofTypes.set(key, [row]);
-    else known.push(row);
+    ofTypes.getOrInsert(key, []).push(row);
   }
   const types = [...ofTypes.values()]
     .map((counted): TypeCounts => {

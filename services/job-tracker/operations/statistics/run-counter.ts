@@ -151,11 +151,8 @@ export class RunCounter {
   }
 
   #of(nodeGroup: string, type: string | undefined): RunCounts {
-    let types = this.#fresh.get(nodeGroup);
-    if (types === undefined) this.#fresh.set(nodeGroup, (types = new Map()));
-    let counts = types.get(type);
-    if (counts === undefined) types.set(type, (counts = new RunCounts()));
-    return counts;
+    const types = this.#fresh.getOrInsertComputed(nodeGroup, () => new Map());
+    return types.getOrInsertComputed(type, () => new RunCounts());
   }
 
   #currentOf(bucket: Bucket, now: number): Current {

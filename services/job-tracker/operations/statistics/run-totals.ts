@@ -34,8 +34,7 @@ export class RunTotals {
   /** Returns the totals in which runs of this group and type count. */
   of(nodeGroup: string, type: string | undefined): PairTotals {
     const group = this.#byGroup.has(nodeGroup) || this.#byGroup.size < maxGroups ? nodeGroup : other;
-    let types = this.#byGroup.get(group);
-    if (types === undefined) this.#byGroup.set(group, (types = new Map()));
+    const types = this.#byGroup.getOrInsertComputed(group, () => new Map());
     const name = type === undefined || types.has(type) || this.#pairs < maxPairs ? type : other;
     let totals = types.get(name);
     if (totals !== undefined) return totals;

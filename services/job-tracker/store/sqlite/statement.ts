@@ -10,9 +10,7 @@ export function statement<Values extends unknown[] = [object], Row = unknown>(
   db: Database,
   text: string,
 ): Statement<Values, Row> {
-  const known = prepared.get(db) ?? new Map<string, Statement>();
-  prepared.set(db, known);
-  const found = known.get(text) ?? db.prepare(text);
-  known.set(text, found);
+  const known = prepared.getOrInsertComputed(db, () => new Map());
+  const found = known.getOrInsertComputed(text, () => db.prepare(text));
   return found as Statement<Values, Row>;
 }

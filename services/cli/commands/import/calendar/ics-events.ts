@@ -93,8 +93,7 @@ class IcsReader {
       const replaced = new Map<unknown, ICAL.Time[]>();
       for (const each of components) {
         const uid = each.getFirstPropertyValue('uid');
-        for (const { start } of timesOf(each, 'recurrence-id'))
-          replaced.set(uid, [...(replaced.get(uid) ?? []), start]);
+        for (const { start } of timesOf(each, 'recurrence-id')) replaced.getOrInsert(uid, []).push(start);
       }
       for (const each of components) this.#readEvent(each, replaced.get(each.getFirstPropertyValue('uid')) ?? []);
     }

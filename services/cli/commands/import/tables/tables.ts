@@ -116,8 +116,7 @@ export class Tables {
       this.misfits++;
       return;
     }
-    const rows = this.#rows.get(spec) ?? [];
-    this.#rows.set(spec, rows);
+    const rows = this.#rows.getOrInsert(spec, []);
     this.found++;
     const kept = new Set([...spec.required, ...spec.optional]);
     return (values, place) => {

@@ -51,8 +51,7 @@ export class BatchIndex {
   readonly #batches = new Map<string, Batch>();
 
   batch(name: string): Batch {
-    if (!this.#batches.has(name)) this.#batches.set(name, new Batch());
-    return this.#batches.get(name) as Batch;
+    return this.#batches.getOrInsertComputed(name, () => new Batch());
   }
 
   /** Enters a part that this run has stored. */

@@ -32,8 +32,7 @@ export class PolledParts {
     if (!parent || givenRoot) return undefined;
     const adder = this.#groups.executions.get(parent.instance_id);
     if (adder === undefined || leaseMsOf(adder.worker.incarnation) === undefined) return undefined;
-    const inherited = this.#inherited.get(adder) ?? this.#read(adder);
-    this.#inherited.set(adder, inherited);
+    const inherited = this.#inherited.getOrInsertComputed(adder, () => this.#read(adder));
     const isStep = parent.step && !isJobPart(parent);
     return inherited.then(({ root, limit_key: key, repeats, period }) =>
       Buffer.concat([

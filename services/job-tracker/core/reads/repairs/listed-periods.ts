@@ -13,8 +13,7 @@ export async function withListedPeriods(
   store: WithStatus<'findJobs'>,
   rows: readonly InstanceRow[],
 ): Promise<RunWithPeriod[]> {
-  const cache = caches.get(store.status) ?? lruCache<string, RunPeriod>(50_000);
-  caches.set(store.status, cache);
+  const cache = caches.getOrInsertComputed(store.status, () => lruCache<string, RunPeriod>(50_000));
   const unread = rows.filter(
     ({ id, parent, state, mayHavePeriod }) =>
       parent === undefined && (mayHavePeriod || state === 'MISSED' || state === 'DISCARDED') && !cache.get(id),

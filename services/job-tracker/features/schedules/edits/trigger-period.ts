@@ -177,11 +177,10 @@ async function recentPeriods(
   const samples = new Map<number, LastRun[]>();
   for (const run of [...stored, ...kept]) {
     const slot = run.period && unitOfPeriod(rule, run.period);
-    if (slot !== undefined && run.isSample) samples.set(slot, [...(samples.get(slot) ?? []), run]);
+    if (slot !== undefined && run.isSample) samples.getOrInsert(slot, []).push(run);
     if (slot === undefined || run.isSample) continue;
     const [nominal, isAhead] = [nominalFor(rule, slot, run.nominal), run.nominal > run.scheduledAt];
-    if (!bySlot.has(slot)) bySlot.set(slot, { slot, nominal, isAhead, runs: [] });
-    bySlot.get(slot)?.runs.push(run);
+    bySlot.getOrInsert(slot, { slot, nominal, isAhead, runs: [] }).runs.push(run);
   }
   const isOpen = async (slot: number): Promise<boolean> => {
     for (const run of bySlot.get(slot)?.runs ?? []) if (await closesPeriod(store, run)) return false;

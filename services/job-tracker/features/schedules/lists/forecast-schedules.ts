@@ -149,8 +149,7 @@ class Forecaster {
 
   #shared(plan: SchedulePlan, timetable: Timetable, namespace: string): Omit<Fires, 'row'> | undefined {
     const key = JSON.stringify([plan.times, plan.calendar && [plan.calendar, namespace], plan.startAt, plan.endAt]);
-    if (!this.#known.has(key)) this.#known.set(key, this.#compute(timetable, this.#steps.from, Infinity));
-    return this.#known.get(key);
+    return this.#known.getOrInsertComputed(key, () => this.#compute(timetable, this.#steps.from, Infinity));
   }
 
   #compute(timetable: Timetable, first: number, max: number): Omit<Fires, 'row'> | undefined {

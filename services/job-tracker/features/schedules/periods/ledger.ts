@@ -38,8 +38,7 @@ const timings = new WeakMap<PeriodTimes, string>();
 export function timingOf(times: PeriodTimes): string {
   const { plan, rule } = times;
   const text = (): string => JSON.stringify([plan.times, plan.calendar, plan.startAt, rule]);
-  if (!timings.has(times)) timings.set(times, createHash('sha256').update(text()).digest('base64url').slice(0, 12));
-  return timings.get(times) as string;
+  return timings.getOrInsertComputed(times, () => createHash('sha256').update(text()).digest('base64url').slice(0, 12));
 }
 
 /** The ledger of a schedule with slots, brought up to date with its row. */

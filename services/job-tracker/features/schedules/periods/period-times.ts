@@ -148,7 +148,7 @@ export class PeriodTimes {
     for (const day of this.#days.shiftedTo(today)) {
       const nominal = this.#nominalOf(local + (day - today) * dayMs, time);
       const period = this.rule ? unitOf(this.rule.unit, this.#zone, nominal) : 0;
-      byPeriod.set(period, [...(byPeriod.get(period) ?? []), nominal]);
+      byPeriod.getOrInsert(period, []).push(nominal);
     }
     return Array.from(byPeriod.values(), (nominals, i) => ({
       at: time + i,

@@ -67,7 +67,7 @@ export function trackerWarnings(deps: TrackerHealthDeps): Warning[] {
 /** The probes of such trackers get an answer, but only from one of them. Which one is wrong is not known. */
 function sharedAddresses(trackers: readonly AssignedTracker[]): Warning[] {
   const nodeIds = new Map<string, string[]>();
-  for (const { address, nodeId } of trackers) nodeIds.set(address, [...(nodeIds.get(address) ?? []), nodeId]);
+  for (const { address, nodeId } of trackers) nodeIds.getOrInsert(address, []).push(nodeId);
   return [...nodeIds]
     .filter(([, sharing]) => sharing.length > 1)
     .map(([address, sharing]) => ({

@@ -34,9 +34,7 @@ export class KeyStarts {
   }
 
   #firstDueIn(partition: number): number {
-    const at = this.#firstDue.get(partition) ?? this.#w.keys.firstDue.get(partition) ?? Infinity;
-    this.#firstDue.set(partition, at);
-    return at;
+    return this.#firstDue.getOrInsertComputed(partition, () => this.#w.keys.firstDue.get(partition) ?? Infinity);
   }
 }
 

@@ -42,8 +42,7 @@ export function rulesOfKey(
 }
 
 function limitsOfKey(w: WriterState, groupId: number, own: StoredKey | undefined): KeyLimits {
-  const ofAll = w.limitsOfAllKeys.get(groupId) ?? keyLimitsOf(w.keys.stored.get(groupId, allKeys));
-  w.limitsOfAllKeys.set(groupId, ofAll);
+  const ofAll = w.limitsOfAllKeys.getOrInsertComputed(groupId, () => keyLimitsOf(w.keys.stored.get(groupId, allKeys)));
   return own === undefined ? ofAll : limitsInForce(keyLimitsOf(own), ofAll);
 }
 

@@ -27,11 +27,7 @@ export class RowsStatement {
   changesAll(values: readonly unknown[]): boolean {
     const rows = values.length / this.#width;
     if (rows === 0) return true;
-    let statement = this.#prepared.get(rows);
-    if (statement === undefined) {
-      statement = this.#db.prepare(this.textFor(rows));
-      this.#prepared.set(rows, statement);
-    }
+    const statement = this.#prepared.getOrInsertComputed(rows, () => this.#db.prepare(this.textFor(rows)));
     return statement.run(...values).changes === rows;
   }
 }

@@ -117,9 +117,7 @@ class BlockIndex {
     if (answer > answers.duplicate) return;
     this.#addKind(place, groupId, state, type);
     if (workerId === 0) return;
-    const places = this.workers.get(workerId);
-    if (places === undefined) this.workers.set(workerId, [place]);
-    else places.push(place);
+    this.workers.getOrInsert(workerId, []).push(place);
   }
 
   #addKind(place: number, groupId: number, state: number, type: string | null): void {

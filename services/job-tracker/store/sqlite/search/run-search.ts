@@ -279,9 +279,7 @@ export class RunSearch {
   }
 
   #statement(text: string): Statement<[object], Row> {
-    const known = this.#statements.get(text) ?? this.#db.prepare<[object], Row>(text);
-    this.#statements.set(text, known);
-    return known;
+    return this.#statements.getOrInsertComputed(text, () => this.#db.prepare<[object], Row>(text));
   }
 }
 
