@@ -11,7 +11,7 @@ import { newId } from '../../shared/ids.js';
 import type { Logger } from '../../shared/log/logger.js';
 import { version } from '../../shared/version.js';
 import { tzdataVersion } from '../../shared/schedule/tzdata.js';
-import { OneTimeEvent } from '../../shared/registry/one-time-event.js';
+import { oneTimeEvent } from '../../shared/one-time-event.js';
 import { LocalRegistry } from '../../shared/registry/registries/local.js';
 import type { Member, Registry } from '../../shared/registry/registry.js';
 import { openHealthSocket } from '../../shared/health-socket/health-socket.js';
@@ -95,7 +95,7 @@ const optionalRegistryTimeoutMs = 3_000;
 /** Starts a JobTracker. Rejects with CONFIG_INVALID, or with the STORE_ reason, when it cannot. */
 export async function startJobTracker(config: JobTrackerConfig, deps: JobTrackerDeps): Promise<RunningJobTracker> {
   const { log, clock = systemClock, defaultConsoleUrl, inProcess, replica } = deps;
-  const closed = new OneTimeEvent();
+  const closed = oneTimeEvent();
   const incarnation = newId();
   const opened = await open(replica ? { ...config, registry: 'postgres' } : config, deps, {
     log,

@@ -4,6 +4,7 @@ import { LtsError } from '../../shared/errors/lts-error.js';
 import { accessFor, clockFor, isInProcess } from '../../shared/grpc/in-process.js';
 import { newId } from '../../shared/ids.js';
 import { type Logger, loggerOf } from '../../shared/log/logger.js';
+import { oneTimeEvent } from '../../shared/one-time-event.js';
 import { type MasterListener, type Mastership, notifyListeners } from '../../shared/master/master-lease.js';
 import { isBundled } from '../../shared/on-demand.cjs';
 import { version } from '../../shared/version.js';
@@ -53,10 +54,10 @@ export class TaskTracker {
   readonly incarnation: string;
   readonly #options: CheckedOptions;
   readonly #log: Logger;
-  readonly #started = deferred();
-  readonly #connected = deferred();
-  readonly #left = deferred();
-  readonly #closed = deferred();
+  readonly #started = oneTimeEvent();
+  readonly #connected = oneTimeEvent();
+  readonly #left = oneTimeEvent();
+  readonly #closed = oneTimeEvent();
   readonly #metrics = new WorkerMetrics();
   #accessWatch: Timer | undefined;
   #begun = false;
@@ -390,22 +391,4 @@ function leaveAll(): void {
 
 function removeSignalHandlers(): void {
   process.off('SIGTERM', leaveAll).off('SIGINT', leaveAll);
-}
-
-/** A promise with its resolve and reject functions. Its rejection needs no handler. */
-interface Deferred {
-  promise: Promise<void>;
-  resolve(): void;
-  reject(error: Error): void;
-}
-
-function deferred(): Deferred {
-  let resolve: () => void = () => undefined;
-  let reject: (error: Error) => void = () => undefined;
-  const promise = new Promise<void>((onResolve, onReject) => {
-    resolve = onResolve;
-    reject = onReject;
-  });
-  promise.catch(() => undefined);
-  return { promise, resolve, reject };
 }

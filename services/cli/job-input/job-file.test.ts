@@ -327,7 +327,7 @@ describe('a file of jobs', () => {
     const pipe = join(folder, 'pipe');
     execFileSync('mkfifo', [pipe]);
     const written = writeFile(pipe, '{"task_id":"a","node_group":"g"}\n');
-    const { path, remove } = await rereadable(pipe);
+    const { path, [Symbol.dispose]: remove } = await rereadable(pipe);
     await written;
     expect([await checkFile(path), await checkFile(path)]).toMatchObject([{ count: 1 }, { count: 1 }]);
     remove();

@@ -82,9 +82,9 @@ export async function* readChunks(path: string): AsyncGenerator<Buffer> {
  * Returns a path that can be read twice. A pipe, such as standard input (`-`), is copied to a temporary file. So is
  * `converted`, which replaces the content. Throws UsageError.
  */
-export async function rereadable(file: string, converted?: string): Promise<{ path: string; remove: () => void }> {
+export async function rereadable(file: string, converted?: string): Promise<{ path: string } & Disposable> {
   if (converted === undefined && file !== '-' && statSync(file, { throwIfNoEntry: false })?.isFIFO() !== true)
-    return { path: file, remove: () => undefined };
+    return { path: file, [Symbol.dispose]: () => undefined };
   const folder = mkdtempSync(join(tmpdir(), 'lts-input-'));
   // Ctrl+C must not leave the copy behind. If another SIGINT handler exists, its owner removes the copy later.
   const interrupt = (): void => {
@@ -100,7 +100,7 @@ export async function rereadable(file: string, converted?: string): Promise<{ pa
     if (converted !== undefined) writeFileSync(path, converted, { mode: 0o600 });
     else
       await pipeline(file === '-' ? process.stdin : createReadStream(file), createWriteStream(path, { mode: 0o600 }));
-    return { path, remove };
+    return { path, [Symbol.dispose]: remove };
   } catch (error) {
     remove();
     throw new UsageError(`cannot read ${file === '-' ? 'standard input' : file}: ${messageOf(error)}`);

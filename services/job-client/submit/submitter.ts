@@ -194,27 +194,23 @@ export class Submitter {
 /** Collects the results of one submit call. */
 export class ResultList implements ResultSink {
   readonly results: SubmitResult__Output[];
-  readonly #settled: Promise<SubmitResult__Output[]>;
+  readonly #settled = Promise.withResolvers<SubmitResult__Output[]>();
   readonly #outcomes: Map<string, number> | undefined;
   #left: number;
-  #resolve: (results: SubmitResult__Output[]) => void = () => undefined;
 
   /** @param outcomes counts each result by its outcome */
   constructor(count: number, outcomes?: Map<string, number>) {
     this.#outcomes = outcomes;
     this.results = Array.from({ length: count });
     this.#left = count;
-    this.#settled = new Promise((resolve) => {
-      this.#resolve = resolve;
-    });
-    if (count === 0) this.#resolve(this.results);
+    if (count === 0) this.#settled.resolve(this.results);
   }
 
   settle(index: number, result: SubmitResult__Output): void {
     if (this.isSettled(index)) return;
     this.results[index] = result;
     this.#outcomes?.set(result.outcome, (this.#outcomes.get(result.outcome) ?? 0) + 1);
-    if (--this.#left === 0) this.#resolve(this.results);
+    if (--this.#left === 0) this.#settled.resolve(this.results);
   }
 
   isSettled(index: number): boolean {
@@ -223,7 +219,7 @@ export class ResultList implements ResultSink {
 
   /** All results in the order of the jobs. */
   all(): Promise<SubmitResult__Output[]> {
-    return this.#settled;
+    return this.#settled.promise;
   }
 }
 

@@ -1,6 +1,6 @@
 import { LtsError } from '../../errors/lts-error.js';
 import type { Logger } from '../../log/logger.js';
-import { OneTimeEvent } from '../one-time-event.js';
+import { oneTimeEvent } from '../../one-time-event.js';
 import { Listeners } from '../listeners.js';
 import type { Election, Member, Registration, Subscription } from '../registry.js';
 import type { LocalRegistryHub } from './local-hub.js';
@@ -22,7 +22,7 @@ export class LocalRegistration implements Registration, LocalEntry {
   readonly member: Member;
   readonly #hub: LocalRegistryHub;
   readonly #onClose: () => void;
-  readonly #ready = new OneTimeEvent();
+  readonly #ready = oneTimeEvent();
   #registered = false;
   #closed = false;
   #suspended = false;

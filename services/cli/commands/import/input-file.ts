@@ -4,13 +4,11 @@ import { UsageError } from '../../usage-error.js';
 /** Lets `read` open a file, or standard input for `-`, as often as it needs. Adds the name to errors about a line. */
 export async function withInputFile<T>(file: string, read: (path: string, name: string) => Promise<T>): Promise<T> {
   const name = file === '-' ? 'standard input' : file;
-  const { path, remove } = await rereadable(file);
+  using input = await rereadable(file);
   try {
-    return await read(path, name);
+    return await read(input.path, name);
   } catch (error) {
     const lacksName = error instanceof UsageError && /^line \d/.test(error.message);
     throw lacksName ? new UsageError(`${name}: ${error.message}`) : error;
-  } finally {
-    remove();
   }
 }

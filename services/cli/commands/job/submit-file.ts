@@ -18,17 +18,13 @@ import { refuseSchedule, waitForResults } from '../../runs/wait-for-results.js';
 /** lts job submit --file: reads the whole file before it sends anything, then prints the result of each line. */
 export async function submitFile(file: string, call: ClientCall<SubmitOptions>): Promise<ExitName> {
   refuseJobOptions(call.options);
-  const input = await rereadable(file);
-  try {
-    const { count, schedule } = await checkFile(input.path).catch((error: unknown) => {
-      throw error instanceof UsageError ? withFileName(error, file, input.path) : error;
-    });
-    if (count === 0) throw new UsageError(`${file} holds no job`);
-    if (call.options.wait) refuseSchedule(schedule);
-    return await submitAll(input.path, count, call);
-  } finally {
-    input.remove();
-  }
+  using input = await rereadable(file);
+  const { count, schedule } = await checkFile(input.path).catch((error: unknown) => {
+    throw error instanceof UsageError ? withFileName(error, file, input.path) : error;
+  });
+  if (count === 0) throw new UsageError(`${file} holds no job`);
+  if (call.options.wait) refuseSchedule(schedule);
+  return await submitAll(input.path, count, call);
 }
 
 /** Puts the name of the file before each problem that lacks it. `path` is the file, or its copy. */

@@ -1,4 +1,3 @@
-import { OneTimeEvent } from '../../../../shared/registry/one-time-event.js';
 import type { Registry } from '../../../../shared/registry/registry.js';
 import type { Clock } from '../../../../shared/time/clock.js';
 import type { UnreachedState } from '../lead.js';
@@ -46,7 +45,7 @@ export class Membership {
   readonly #witness: StoreWitness | undefined;
   readonly #probes: AddressProbes | undefined;
   readonly #address: AddressCheck;
-  readonly #joined = new OneTimeEvent();
+  readonly #joined = Promise.withResolvers<void>();
   #state: 'starting' | 'joining' | 'joined' | 'left' = 'starting';
   #probeTicks = 0;
   /** The `unreached` states at the last call of `onChange`. */

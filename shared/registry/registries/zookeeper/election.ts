@@ -28,7 +28,6 @@
  */
 import { randomUUID } from 'node:crypto';
 import { Listeners } from '../../listeners.js';
-import { OneTimeEvent } from '../../one-time-event.js';
 import { isCandidate } from '../../limits.js';
 import type { Election, ElectionNode, Subscription } from '../../registry.js';
 import type { Connection } from './connection.js';
@@ -51,7 +50,7 @@ export class ZooKeeperElection implements Election, Resource {
   readonly #data: Buffer;
   readonly #loop: ReconcileLoop;
   readonly #listeners: Listeners<boolean>;
-  readonly #gone = new OneTimeEvent();
+  readonly #gone = Promise.withResolvers<void>();
   #place: QueueNode | undefined;
   #session = 0n;
   #hasClaimed = false;

@@ -1,5 +1,5 @@
 import { LtsError } from '../../../errors/lts-error.js';
-import { OneTimeEvent } from '../../one-time-event.js';
+import { oneTimeEvent } from '../../../one-time-event.js';
 import { encodeMember } from '../../member-codec.js';
 import type { Member, Registration } from '../../registry.js';
 import type { Connection } from './connection.js';
@@ -19,8 +19,8 @@ export class ZooKeeperRegistration implements Registration, Resource {
   readonly #context: ResourceContext;
   readonly #path: string;
   readonly #data: Buffer;
-  readonly #ready = new OneTimeEvent();
-  readonly #gone = new OneTimeEvent();
+  readonly #ready = oneTimeEvent();
+  readonly #gone = Promise.withResolvers<void>();
   #session = 0n;
   #closing = false;
 

@@ -5,7 +5,7 @@ import { Outage } from '../../../log/outage.js';
 import { backoffMs } from '../../../time/backoff.js';
 import type { Clock, Timer } from '../../../time/clock.js';
 import { withDeadline } from '../../../time/deadline.js';
-import { OneTimeEvent } from '../../one-time-event.js';
+import { oneTimeEvent } from '../../../one-time-event.js';
 import { Listeners } from '../../listeners.js';
 import type { RegistryState, Subscription } from '../../registry.js';
 import { Connection } from './connection.js';
@@ -44,7 +44,7 @@ export class Session {
   readonly #outage: Outage;
   readonly #states: Listeners<RegistryState>;
   readonly #periods: Listeners<Connection | undefined>;
-  readonly #firstContact = new OneTimeEvent();
+  readonly #firstContact = oneTimeEvent();
   readonly #stop = new AbortController();
   readonly #servers: Server[];
   #state: RegistryState = 'LOST';

@@ -38,12 +38,8 @@ export function readHolidayFile(file: string, options: ReadOptions): Promise<Hol
       const { icsEvents, unfolded } = await import('./ics-events.js');
       return { name, events: icsEvents(name, Buffer.from(decode(unfolded(bytes), name, options.encoding)), options) };
     }
-    const copy = await rereadable(file, decode(bytes, name, options.encoding).replaceAll(/\r\n?/g, '\n'));
-    try {
-      return { name, ...(await csvEvents(copy.path, await startOf(copy.path), options.dateOrder, options.roles)) };
-    } finally {
-      copy.remove();
-    }
+    using copy = await rereadable(file, decode(bytes, name, options.encoding).replaceAll(/\r\n?/g, '\n'));
+    return { name, ...(await csvEvents(copy.path, await startOf(copy.path), options.dateOrder, options.roles)) };
   });
 }
 

@@ -2,7 +2,7 @@ import { LtsError } from '../../../../../shared/errors/lts-error.js';
 import type { Logger } from '../../../../../shared/log/logger.js';
 import { Listeners } from '../../../../../shared/registry/listeners.js';
 import { compareMembers, decodeMember } from '../../../../../shared/registry/member-codec.js';
-import { OneTimeEvent } from '../../../../../shared/registry/one-time-event.js';
+import { oneTimeEvent } from '../../../../../shared/one-time-event.js';
 import type {
   Election,
   Member,
@@ -39,7 +39,7 @@ export interface OwnEntry {
 export class PostgresRegistration implements Registration {
   readonly member: Member;
   readonly #entry: OwnEntry;
-  readonly #ready = new OneTimeEvent();
+  readonly #ready = oneTimeEvent();
 
   constructor(member: Member, entry: OwnEntry) {
     this.member = member;

@@ -4,7 +4,7 @@ import { LtsError } from '../../../../../shared/errors/lts-error.js';
 import type { Logger } from '../../../../../shared/log/logger.js';
 import { Outage } from '../../../../../shared/log/outage.js';
 import { Listeners } from '../../../../../shared/registry/listeners.js';
-import { OneTimeEvent } from '../../../../../shared/registry/one-time-event.js';
+import { oneTimeEvent } from '../../../../../shared/one-time-event.js';
 import type { RegistryState } from '../../../../../shared/registry/registry.js';
 import type { Clock, Timer } from '../../../../../shared/time/clock.js';
 import { withDeadline } from '../../../../../shared/time/deadline.js';
@@ -79,7 +79,7 @@ export class Session {
   readonly #outage: Outage;
   readonly #server: string;
   readonly #beatMs: number;
-  readonly #firstContact = new OneTimeEvent();
+  readonly #firstContact = oneTimeEvent();
   #connection: Connection | undefined;
   /** The end of the last statement. They are sent one by one. */
   #turn: Promise<unknown> = Promise.resolve();
@@ -93,7 +93,7 @@ export class Session {
   #announced: RegistryState = 'LOST';
   #ticks: Timer | undefined;
   #wake = new AbortController();
-  #nextBeat = new OneTimeEvent();
+  #nextBeat = Promise.withResolvers<void>();
   #closing: Promise<void> | undefined;
 
   constructor(options: SessionOptions, user: SessionUser) {
@@ -158,7 +158,7 @@ export class Session {
     const { clock } = this.#options;
     while (this.#closing === undefined) {
       const ended = this.#nextBeat;
-      [this.#nextBeat, this.#wake] = [new OneTimeEvent(), new AbortController()];
+      [this.#nextBeat, this.#wake] = [Promise.withResolvers<void>(), new AbortController()];
       await this.#beat().catch((error: unknown) => this.#fail(error));
       ended.resolve();
       const pauseMs = clock.monotonic() < this.#hurriedUntil ? hurriedBeatMs : this.#beatMs;
