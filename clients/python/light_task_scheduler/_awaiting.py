@@ -7,11 +7,11 @@ import os
 import queue
 import sys
 import threading
-from collections.abc import Awaitable
+from collections.abc import Awaitable, Callable
 from concurrent.futures import Executor, Future, ThreadPoolExecutor, wait as wait_for_futures
 from contextvars import copy_context
 from functools import partial
-from typing import Any, Callable, cast
+from typing import Any, cast
 
 from ._connections import drop_broken_django_connections
 from ._link import Link, current_link

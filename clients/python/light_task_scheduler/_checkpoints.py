@@ -2,7 +2,7 @@
 
 import json
 import warnings
-from typing import Any, Dict, List
+from typing import Any
 
 from ._errors import DoNotRetry
 
@@ -15,7 +15,7 @@ def _saved_key(key: object) -> object:
     return json.dumps(key) if isinstance(key, int) else key
 
 
-class _NumberedDict(Dict[Any, Any]):
+class _NumberedDict(dict[Any, Any]):
     """JSON turns the key 17 into "17". Here both name the same entry."""
 
     def __contains__(self, key: object) -> bool:
@@ -47,7 +47,7 @@ class _NumberedDict(Dict[Any, Any]):
         return self
 
 
-class _SavedList(List[Any]):
+class _SavedList(list[Any]):
     """JSON turns a tuple into a list. Here both are equal."""
 
     def __eq__(self, other: object) -> bool:

@@ -2,10 +2,9 @@
 
 import re
 from datetime import timedelta
-from typing import Union
 
 #: A text such as "30s", a timedelta, or a number of seconds.
-Duration = Union[str, timedelta, float]
+Duration = str | timedelta | float
 _UNIT_MS = {"ms": 1, "s": 1_000, "m": 60_000, "h": 3_600_000, "d": 86_400_000}
 
 

@@ -1,8 +1,9 @@
 """The exceptions that the library raises, and those by which runners choose an outcome."""
 
 import math
+from collections.abc import Callable
 from contextvars import ContextVar
-from typing import TYPE_CHECKING, Callable
+from typing import TYPE_CHECKING
 
 from ._durations import Duration, seconds_of
 from ._values import Json

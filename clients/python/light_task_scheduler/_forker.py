@@ -14,7 +14,7 @@ import stat
 import struct
 import sys
 import warnings
-from typing import Callable
+from collections.abc import Callable
 
 from ._connections import close_django_connections, cut_inherited_connections, warn_of_fork_losses
 from ._logs import logger

@@ -2,31 +2,29 @@
 
 import contextlib
 import inspect
-from typing import Any, Callable, ContextManager, TypeVar
+from collections.abc import Callable
+from typing import Any
 
 from ._task import Task
-
-_Hook = TypeVar("_Hook", bound="Callable[[], object]")
-_AroundHook = TypeVar("_AroundHook", bound="Callable[[Task], Any]")
 
 
 class Hooks:
     def __init__(self) -> None:
         self._start_hooks: list[Callable[[], object]] = []
-        self._around_hooks: list[Callable[[Task], ContextManager[object]]] = []
+        self._around_hooks: list[Callable[[Task], contextlib.AbstractContextManager[object]]] = []
         self._stop_hooks: list[Callable[[], object]] = []
 
-    def on_start(self, hook: _Hook) -> _Hook:
+    def on_start[Hook: Callable[[], object]](self, hook: Hook) -> Hook:
         """Registers a function that each process with runners calls before its first job. It may be async."""
         self._start_hooks.append(hook)
         return hook
 
-    def on_stop(self, hook: _Hook) -> _Hook:
+    def on_stop[Hook: Callable[[], object]](self, hook: Hook) -> Hook:
         """Registers a function that each such process calls at its end, unless it is killed. It may be async."""
         self._stop_hooks.append(hook)
         return hook
 
-    def around(self, hook: _AroundHook) -> _AroundHook:
+    def around[Hook: Callable[[Task], Any]](self, hook: Hook) -> Hook:
         """Registers a function that gets each task, and yields once for its runner or returns a context manager."""
         if inspect.iscoroutinefunction(hook) or inspect.isasyncgenfunction(hook):
             raise ValueError("an around hook cannot be async; a plain one also surrounds async runners")

@@ -1,7 +1,8 @@
 """The scheduler's rules for names, sizes and durations, for jobs that it sees only after their transaction."""
 
 import re
-from typing import Any, Callable
+from collections.abc import Callable
+from typing import Any
 
 from ._durations import seconds_of
 from ._errors import LtsError

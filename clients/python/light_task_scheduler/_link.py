@@ -4,10 +4,11 @@ import asyncio
 import math
 import threading
 import time
+from collections.abc import Callable
 from concurrent.futures import Future
 from contextvars import ContextVar
 from types import CoroutineType
-from typing import Any, Callable
+from typing import Any
 
 from ._errors import DoNotRetry, Stopped
 from ._step_try import current_try

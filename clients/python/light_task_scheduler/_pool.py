@@ -3,7 +3,8 @@
 import math
 import time
 from collections import deque
-from typing import Any, Callable
+from collections.abc import Callable
+from typing import Any
 
 from ._attempt import MAX_EXTEND_PAUSE, Attempt
 from ._link import MIN_STOP_WAIT, interruption

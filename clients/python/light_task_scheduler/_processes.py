@@ -8,7 +8,7 @@ import selectors
 import signal
 import socket
 import threading
-from typing import Callable
+from collections.abc import Callable
 
 from ._errors import Stopped
 from ._forker import Forker, flush_files, flush_output

@@ -6,8 +6,9 @@ import selectors
 import socket
 import threading
 from collections import deque
+from collections.abc import Callable
 from functools import partial
-from typing import Any, Callable, cast
+from typing import Any, cast
 
 
 class Reactor:

@@ -4,9 +4,10 @@ import asyncio
 import contextlib
 import traceback
 from collections import ChainMap
+from collections.abc import Callable
 from contextvars import copy_context
 from itertools import chain
-from typing import Any, Callable, ContextManager
+from typing import Any
 
 from ._awaiting import resolve
 from ._connections import drop_broken_django_connections
@@ -132,7 +133,7 @@ class Runners:
 class _Unsuppressed:
     """A context manager that passes on each exception, even if the wrapped one swallows it."""
 
-    def __init__(self, wrapped: ContextManager[object]) -> None:
+    def __init__(self, wrapped: contextlib.AbstractContextManager[object]) -> None:
         self._wrapped = wrapped
 
     def __enter__(self) -> None:

@@ -10,9 +10,9 @@ first reply counts. The first call stays open, because it may only be slow, and 
 
 import random
 import time
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from functools import cached_property, partial
-from typing import Any, Callable
+from typing import Any
 
 from ._attempt import Attempt
 from ._errors import LtsError, ends_polling

@@ -3,8 +3,9 @@
 import contextlib
 import queue
 import threading
+from collections.abc import Callable
 from functools import partial
-from typing import Any, Callable, Protocol
+from typing import Any, Protocol
 
 from ._awaiting import SlotLoop
 from ._reactor import Reactor

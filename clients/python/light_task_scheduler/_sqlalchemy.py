@@ -5,8 +5,9 @@ import importlib
 import sys
 import threading
 import weakref
+from collections.abc import Callable
 from contextvars import ContextVar
-from typing import Any, Callable
+from typing import Any
 
 from ._awaiting import is_on_event_loop
 from ._connections import is_aborted_on_postgres

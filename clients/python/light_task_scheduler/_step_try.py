@@ -1,9 +1,10 @@
 """The running try of a durable step."""
 
 import asyncio
+from collections.abc import Callable
 from concurrent.futures import Executor, Future
 from contextvars import ContextVar
-from typing import Any, Callable
+from typing import Any
 
 
 class StepTry:

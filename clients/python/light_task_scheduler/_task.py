@@ -7,7 +7,7 @@ import time
 from collections.abc import Iterable, Iterator, Mapping
 from datetime import datetime, timezone
 from functools import partial
-from typing import TYPE_CHECKING, Any, Dict, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from ._awaiting import is_on_event_loop
 from ._batches import run_batch
@@ -56,7 +56,7 @@ class Shard(NamedTuple):
         return self.total
 
 
-class _Inputs(Dict[str, str]):
+class _Inputs(dict[str, str]):
     """Refuses to look up a truncated result, since work on a part of a list would succeed."""
 
     def __getitem__(self, step: str) -> str:

@@ -2,16 +2,14 @@
 
 import asyncio
 import threading
+from collections.abc import Callable
 from concurrent.futures import Future
 from contextvars import copy_context
-from typing import Callable, TypeVar
-
-_Value = TypeVar("_Value")
 
 
-def off_loop(call: Callable[[], _Value]) -> asyncio.Future[_Value]:
+def off_loop[Value](call: Callable[[], Value]) -> asyncio.Future[Value]:
     """Starts a thread for the call. In an outage, such calls would use up the executor that the application needs."""
-    future: Future[_Value] = Future()
+    future: Future[Value] = Future()
     future.set_running_or_notify_cancel()
 
     def run() -> None:

@@ -1,9 +1,10 @@
 """Makes the checkpoints and the Sleep of one attempt follow the transactions of Django and SQLAlchemy."""
 
 import sys
+from collections.abc import Callable
 from contextvars import Context, ContextVar
 from functools import partial, wraps
-from typing import Any, Callable, NamedTuple
+from typing import Any, NamedTuple
 
 from ._connections import django_connections, is_aborted_on_postgres
 from ._errors import Sleep, deciding_error, open_commit

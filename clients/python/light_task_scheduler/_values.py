@@ -8,7 +8,7 @@ import math
 import re
 import uuid
 from collections import deque
-from collections.abc import AsyncIterator, Coroutine, Iterator, Mapping, Set, ValuesView
+from collections.abc import AsyncIterator, Callable, Coroutine, Iterator, Mapping, Set, ValuesView
 from concurrent.futures import Future
 from datetime import date, time as time_of_day, timedelta
 from decimal import Decimal
@@ -16,11 +16,11 @@ from enum import Enum
 from fractions import Fraction
 from ipaddress import IPv4Address, IPv6Address
 from pathlib import PurePath
-from typing import Any, Callable, Dict
+from typing import Any
 
 from ._texts import mended
 
-Json = Dict[str, Any]
+Json = dict[str, Any]
 _CUT_MARK = re.compile(r"(\((error )?of (?:\d+ bytes|unknown size)\))?… \[truncated]\Z")
 
 # Types whose str() is their whole value.

@@ -9,8 +9,8 @@ import math
 import threading
 import time
 from collections import OrderedDict
+from collections.abc import Callable
 from concurrent.futures import Future, InvalidStateError
-from typing import Callable
 
 from ._errors import JobFailed, LtsError
 from ._http import CallInterrupted, Interruption

@@ -7,10 +7,10 @@ import os
 import signal
 import socket
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import Future
 from functools import partial
-from typing import Any, Callable, TypeVar
+from typing import Any
 
 from ._client import Client
 from ._durations import Duration, seconds_of
@@ -29,7 +29,6 @@ from ._task import Task
 from ._threads import off_loop
 from ._values import Json
 
-_Runner = TypeVar("_Runner", bound="Callable[[Task], Any]")
 # Pause between two checks of leases, time limits and the shutdown.
 _TICK = 0.05
 
@@ -88,12 +87,12 @@ class Worker(Hooks):
         self._stop_flag: bytearray | mmap.mmap = bytearray(1)
         self._tick_at = 0.0
 
-    def runner(self, job_type: str = "default") -> Callable[[_Runner], _Runner]:
+    def runner[Function: Callable[[Task], Any]](self, job_type: str = "default") -> Callable[[Function], Function]:
         """Registers a function for a job type. It returns the result: None, text or a JSON value."""
         if not isinstance(job_type, str) or job_type in self._runners.by_type:
             raise ValueError('give each runner a job type of its own, as in @worker.runner("resize")')
 
-        def register(run: _Runner) -> _Runner:
+        def register(run: Function) -> Function:
             self._runners.by_type[job_type] = run
             return run
 

@@ -5,9 +5,9 @@ import multiprocessing
 import sys
 import threading
 import time
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from decimal import Decimal
-from typing import Iterator
 
 from light_task_scheduler import Client, DoNotRetry, RetryLater, Sleep, Task, Worker
 

@@ -4,9 +4,9 @@ import asyncio
 import contextlib
 import inspect
 import threading
-from collections.abc import Coroutine, Iterable, Iterator
+from collections.abc import Callable, Coroutine, Iterable, Iterator
 from functools import partial
-from typing import Any, Callable, Protocol, Unpack, overload
+from typing import Any, Protocol, Unpack, overload
 
 from .._client import Client
 from .._durable.items import StepOptions, policy_of
@@ -17,13 +17,13 @@ from .._values import Json
 from .._worker import Worker
 from .context import job_scope
 from .feedback import Receiver
-from .job import Arguments, AsyncJob, Job
+from .job import AsyncJob, Job
 from .limits import Limits
 from .live_schedules import Schedules
 from .new_job import NewJob, are_in_transaction, submit_all
 from .options import JobOptions, fields_of
 from .recording import RecordingClient
-from .run import Result, Run, stored_run
+from .run import Run, stored_run
 from .schedules import apply_schedules, warn_of_missing_schedules
 from .signature import UntypedResult
 from .status import JobResult
@@ -32,13 +32,13 @@ from .workflow import Step, Workflow
 
 class _JobDecorator(Protocol):
     @overload
-    def __call__(
+    def __call__[**Arguments, Result](
         self, function: Callable[Arguments, Coroutine[Any, Any, Result]]
     ) -> Job[Arguments, Coroutine[Any, Any, Result], Result]:
         ...
 
     @overload
-    def __call__(self, function: Callable[Arguments, Result]) -> Job[Arguments, Result, Result]:
+    def __call__[**Arguments, Result](self, function: Callable[Arguments, Result]) -> Job[Arguments, Result, Result]:
         ...
 
 
@@ -93,11 +93,11 @@ class App(Hooks):
         """Joins steps to a workflow. The name is its title, and the task_id of its schedule."""
         return Workflow(self, name, steps, options)
 
-    def submit_many(self, jobs: Iterable[NewJob[Result]]) -> list[Run[Result]]:
+    def submit_many[Result](self, jobs: Iterable[NewJob[Result]]) -> list[Run[Result]]:
         """Submits jobs from `Job.job` in few calls. Raises BatchFailed unless all are durable."""
         return submit_all(self.client, list(jobs))
 
-    async def asubmit_many(self, jobs: Iterable[NewJob[Result]]) -> list[Run[Result]]:
+    async def asubmit_many[Result](self, jobs: Iterable[NewJob[Result]]) -> list[Run[Result]]:
         given = list(jobs)
         if are_in_transaction(given):
             return [await job._asubmit(self.client) for job in given]

@@ -2,20 +2,18 @@
 
 import asyncio
 import time
-from collections.abc import Awaitable
-from typing import Callable, TypeVar
+from collections.abc import Awaitable, Callable
 
 from .._errors import LtsError
 from .._played import now_ms
 
-_Reply = TypeVar("_Reply")
 
 _NEW_ID_MS = 5_000
 _MAX_WAIT_SECONDS = 2.0
 _PAUSE_SECONDS = 0.05
 
 
-def once_arrived(instance_id: str, call: Callable[[], _Reply]) -> _Reply:
+def once_arrived[Reply](instance_id: str, call: Callable[[], Reply]) -> Reply:
     began_at = time.monotonic()
     while True:
         try:
@@ -26,7 +24,7 @@ def once_arrived(instance_id: str, call: Callable[[], _Reply]) -> _Reply:
         time.sleep(_PAUSE_SECONDS)
 
 
-async def aonce_arrived(instance_id: str, call: Callable[[], Awaitable[_Reply]]) -> _Reply:
+async def aonce_arrived[Reply](instance_id: str, call: Callable[[], Awaitable[Reply]]) -> Reply:
     began_at = time.monotonic()
     while True:
         try:

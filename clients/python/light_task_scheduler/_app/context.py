@@ -5,10 +5,10 @@ import functools
 import importlib
 import json
 import sys
-from collections.abc import Awaitable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
 from contextvars import ContextVar
 from datetime import datetime
-from typing import Any, Callable, TypeVar, Union, Unpack, overload
+from typing import Any, Unpack, overload
 
 from .._batches import whole_results
 from .._durable.async_steps import run_step, run_wait, suspending_last
@@ -21,9 +21,8 @@ from .._task import Task
 from .._threads import off_loop
 from .._values import Json
 
-_Result = TypeVar("_Result")
-_Names = Union[str, Sequence[str]]
-_Deadline = Union[Duration, datetime, None]
+_Names = str | Sequence[str]
+_Deadline = Duration | datetime | None
 _TRACE_FIELDS = {"traceparent": "trace_parent", "tracestate": "trace_state"}
 
 
@@ -96,9 +95,9 @@ class JobContext:
         await run_wait(self._steps, name, "signals", (), until)
 
     @overload
-    def step(
-        self, name: str, work: Callable[[str], _Result], *, returns: type[_Result], **options: Unpack[StepOptions]
-    ) -> _Result:
+    def step[Result](
+        self, name: str, work: Callable[[str], Result], *, returns: type[Result], **options: Unpack[StepOptions]
+    ) -> Result:
         ...
 
     @overload
@@ -118,14 +117,14 @@ class JobContext:
             return self._steps.step(name, work, returns, options)
 
     @overload
-    async def astep(
+    async def astep[Result](
         self,
         name: str,
-        work: Callable[[str], Awaitable[_Result]],
+        work: Callable[[str], Awaitable[Result]],
         *,
-        returns: type[_Result],
+        returns: type[Result],
         **options: Unpack[StepOptions],
-    ) -> _Result:
+    ) -> Result:
         ...
 
     @overload

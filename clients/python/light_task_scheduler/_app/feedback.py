@@ -4,7 +4,7 @@ import asyncio
 import signal
 import threading
 import time
-from typing import Callable
+from collections.abc import Callable
 
 from .._awaiting import resolve
 from .._client import Client

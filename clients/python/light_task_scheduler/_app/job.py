@@ -2,7 +2,8 @@
 
 import copy
 import functools
-from typing import TYPE_CHECKING, Any, Callable, Generic, ParamSpec, TypeVar, Unpack, cast
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any, Unpack, cast
 
 from .._awaiting import resolve
 from .._durable.items import StepOptions
@@ -17,7 +18,7 @@ from .._threads import off_loop
 from .._values import Json, truncated_kind
 from .new_job import NewJob
 from .options import JobOptions, fields_of, step_fields
-from .run import Result, Run, find_run, stored_run
+from .run import Run, find_run, stored_run
 from .signature import JobSignature
 from .status import JobResult, RunStatus
 from .workflow import Step
@@ -25,13 +26,12 @@ from .workflow import Step
 if TYPE_CHECKING:
     from .app import App
 
-Arguments = ParamSpec("Arguments")
-#: The value of a direct call: the result, or a coroutine with it.
-Returned = TypeVar("Returned")
 
+class Job[**Arguments, Returned, Result]:
+    """A function that `App.job` has registered. Calling it runs it in place.
 
-class Job(Generic[Arguments, Returned, Result]):
-    """A function that `App.job` has registered. Calling it runs it in place."""
+    `Returned` is the value of such a call: the result, or a coroutine with it.
+    """
 
     def __init__(self, app: App, function: Callable[Arguments, Returned], fields: Json) -> None:
         functools.update_wrapper(self, function)

@@ -2,17 +2,17 @@
 
 import warnings
 from collections.abc import Sequence
-from typing import Any, Generic
+from typing import Any
 
 from .._client import Client
 from .._threads import off_loop
 from .._values import Json
 from .context import trace_fields
 from .options import without_db
-from .run import Result, ResultReader, Run
+from .run import ResultReader, Run
 
 
-class NewJob(Generic[Result]):
+class NewJob[Result]:
     """A job that is not submitted yet, for `App.submit_many` and `App.schedules.put`."""
 
     def __init__(self, fields: Json, reader: ResultReader) -> None:
@@ -38,7 +38,7 @@ class NewJob(Generic[Result]):
         return Run(client, reply, self._reader)
 
 
-def submit_all(client: Client, jobs: Sequence[NewJob[Result]]) -> list[Run[Result]]:
+def submit_all[Result](client: Client, jobs: Sequence[NewJob[Result]]) -> list[Run[Result]]:
     if are_in_transaction(jobs):
         return [job._submit(client) for job in jobs]
     replies = client.submit_many(job._for_submit() for job in jobs)

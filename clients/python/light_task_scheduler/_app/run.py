@@ -1,7 +1,7 @@
 """A submitted job."""
 
 import asyncio
-from typing import Generic, Protocol, TypeVar, cast
+from typing import Protocol, cast
 
 from .._client import Client
 from .._durations import Duration
@@ -12,15 +12,13 @@ from .arrival import aonce_arrived, once_arrived
 from .codec import write_typed
 from .status import RunStatus, run_status
 
-Result = TypeVar("Result", covariant=True)
-
 
 class ResultReader(Protocol):
     def read_result(self, text: str) -> object:
         ...
 
 
-class Run(Generic[Result]):
+class Run[Result]:
     """A submitted job. Store its `instance_id`, and get it back with `Job.run`."""
 
     def __init__(self, client: Client, reply: Json, signature: ResultReader) -> None:
@@ -83,13 +81,13 @@ class Run(Generic[Result]):
         return cast(Result, self._signature.read_result(run["message"]))
 
 
-def stored_run(client: Client, instance_id: str, reader: ResultReader) -> Run[Result]:
+def stored_run[Result](client: Client, instance_id: str, reader: ResultReader) -> Run[Result]:
     if not isinstance(instance_id, str):
         raise TypeError(f"run() takes the instance_id of a submitted run, not {instance_id!r:.80}; use submit()")
     return Run(client, {"instance_id": instance_id, "outcome": "SUBMIT_OUTCOME_ACCEPTED"}, reader)
 
 
-def find_run(client: Client, group: str, task_id: str, reader: ResultReader) -> Run[Result] | None:
+def find_run[Result](client: Client, group: str, task_id: str, reader: ResultReader) -> Run[Result] | None:
     request = {"node_group": group, "task_id": task_id, "without_payload": True}
     try:
         return stored_run(client, client.call("AdminService/GetInstance", request)["instance"]["instance_id"], reader)

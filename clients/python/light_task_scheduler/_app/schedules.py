@@ -1,6 +1,7 @@
 """Applies the schedules of an owner, with one call for each group."""
 
-from typing import Any, Callable
+from collections.abc import Callable
+from typing import Any
 
 from .._client import Client
 from .._errors import LtsError

@@ -6,8 +6,9 @@ import inspect
 import types
 import typing
 import warnings
+from collections.abc import Callable
 from functools import cached_property
-from typing import Any, Callable
+from typing import Any
 
 from .._values import Json, encode, truncated_kind
 from .changes import LostSecret, changes_between

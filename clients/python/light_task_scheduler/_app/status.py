@@ -1,7 +1,7 @@
 """What an application reads about its runs."""
 
 from datetime import datetime, timezone
-from typing import Any, Dict, Literal, NamedTuple, cast
+from typing import Any, Literal, NamedTuple, cast
 
 from .._values import Json
 
@@ -73,7 +73,7 @@ def run_status(run: Json) -> RunStatus:
     )
 
 
-class JobResult(Dict[str, Any]):
+class JobResult(dict[str, Any]):
     """The end of a run, as `App.receive` gives it. As a dict it has the fields of JobResult in the contract."""
 
     def __init__(self, fields: Json) -> None:

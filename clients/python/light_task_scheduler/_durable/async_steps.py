@@ -4,10 +4,10 @@ import asyncio
 import contextlib
 import inspect
 import time
-from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Callable, Iterator, Mapping, Sequence
 from datetime import datetime
 from functools import partial
-from typing import Any, Callable
+from typing import Any
 
 from .._durations import Duration
 from .._errors import Stopped, Suspended

@@ -3,9 +3,9 @@
 import math
 import re
 import traceback
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime, timedelta
-from typing import Any, Callable, NamedTuple, TypedDict
+from typing import Any, NamedTuple, TypedDict
 
 from .._app.codec import read_typed, write_typed
 from .._app.options import fields_of

@@ -3,9 +3,9 @@
 import asyncio
 import inspect
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime
-from typing import Any, Callable
+from typing import Any
 
 from .._app.codec import parse_exactly, read_typed
 from .._awaiting import is_on_event_loop

@@ -1,7 +1,8 @@
 """The options of single tasks. Django's own decorator has no place for them."""
 
 import importlib
-from typing import Any, Callable
+from collections.abc import Callable
+from typing import Any
 
 from .._app.options import JobOptions, fields_of
 

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from concurrent.futures import Future
 from datetime import datetime, timezone
 from pathlib import Path
-from typing import Any, ContextManager
+from typing import Any
 
 from .._app.app import App
 from .._client import Client
@@ -99,13 +99,13 @@ class Scheduler:
     async def aadvance(self, time: Duration | datetime, *, while_running: bool = False) -> None:
         await off_loop(lambda: self.advance(time, while_running=while_running))
 
-    def worker(self, app: App, *, schedules: bool = True, **options: Any) -> ContextManager[Worker]:
+    def worker(self, app: App, *, schedules: bool = True, **options: Any) -> contextlib.AbstractContextManager[Worker]:
         """Within `with`, runs the jobs of the app in threads of this process. It applies the declared schedules."""
         return self._running(app, app.worker(**_worker_options(options)), schedules)
 
     def django_worker(
         self, *queues: str, backend: str = "default", schedules: bool = True, **options: Any
-    ) -> ContextManager[Worker]:
+    ) -> contextlib.AbstractContextManager[Worker]:
         """Like `worker`, for the tasks of django.tasks. By default it serves all queues of the backend."""
         names = queues or sorted(importlib.import_module("django.tasks").task_backends[backend].queues) or ["default"]
         build_worker = importlib.import_module("..django.worker", __package__).build_worker

@@ -3,7 +3,8 @@
 import asyncio
 import os
 import sys
-from typing import Any, Callable
+from collections.abc import Callable
+from typing import Any
 
 import django
 from asgiref.sync import sync_to_async

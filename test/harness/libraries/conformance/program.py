@@ -10,8 +10,8 @@ import signal
 import subprocess
 import sys
 import time
-from collections.abc import Iterator
-from typing import Any, Callable, NoReturn, Optional
+from collections.abc import Callable, Iterator
+from typing import Any, NoReturn
 
 from light_task_scheduler import (
     App, BatchFailed, Client, DoNotRetry, LtsError, RetryLater, Sleep, Stopped, Task, current_job,
@@ -146,7 +146,7 @@ def run(task: Task) -> object:
     return result
 
 
-async def obey(do: str, text: Optional[str] = None, count: int = 0) -> str:
+async def obey(do: str, text: str | None = None, count: int = 0) -> str:
     job: Any = current_job()
     note("start", job)
     result: Any = await asyncio.to_thread(actions[do], job, {"text": text, "count": count})

@@ -3,9 +3,10 @@
 import asyncio
 import json
 import os
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import Any, Callable, Optional
+from typing import Any
 
 from light_task_scheduler import App, DoNotRetry, EndedParts, Received, StepFailed, StepOptions, current_job
 
@@ -59,7 +60,7 @@ def step_output(step: Any, result: Any) -> list[str]:
     return [str(len(result) if "size" in step else result)]
 
 
-def wait_output(got: Optional[Received]) -> list[str]:
+def wait_output(got: Received | None) -> list[str]:
     return [f"{got.name}={got.value}" if got else "timeout"]
 
 
