@@ -93,9 +93,12 @@ function simplifyDeclarations() {
   const reached = new Set(entries.filter((entry) => entry.require).map(({ types }) => join(root, types.default)));
   for (const path of reached) {
     const text = readFileSync(path, 'utf8');
-    const simplified = text.replace(/^( +)#private;$/gm, '$1private readonly _private;');
+    const simplified = text
+      .replace(/^( +)#private;$/gm, '$1private readonly _private;')
+      // The compiler renames the imports only in scripts.
+      .replace(/((?:from |import ?\(?)['"]\.[^'"]+)\.ts(?=['"])/g, '$1.js');
     if (simplified !== text) writeFileSync(path, simplified);
-    for (const [, name] of text.matchAll(/(?:from |import ?\(?)['"](\.[^'"]+)\.js['"]/g))
+    for (const [, name] of simplified.matchAll(/(?:from |import ?\(?)['"](\.[^'"]+)\.js['"]/g))
       reached.add(join(dirname(path), `${name}.d.ts`));
   }
   return reached;

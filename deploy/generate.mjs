@@ -51,7 +51,7 @@ run('@grpc/proto-loader/build/bin/proto-loader-gen-types.js', [
   '--grpcLib=@grpc/grpc-js',
   `--outDir=${types}`,
   '--targetFileExtension=.ts',
-  '--importFileExtension=.js',
+  '--importFileExtension=.ts',
   '--includeDirs=proto',
   '--',
   ...files,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { idFromBytes, idGenerator, idToBytes, isId, newId, timeOfId } from './ids.js';
+import { idFromBytes, idGenerator, idToBytes, isId, newId, timeOfId } from './ids.ts';
 
 describe('idGenerator', () => {
   it('makes an id from time, counter and random bytes', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { formatRanges } from './ranges.js';
+import { formatRanges } from './ranges.ts';
 
 describe('formatRanges', () => {
   it.each([

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import { Semaphore } from './semaphore.js';
+import { Semaphore } from './semaphore.ts';
 
 it('runs two at once and the others in their order, passes over one that stops, and goes on after a failure', async () => {
   const semaphore = new Semaphore(2);

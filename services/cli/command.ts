@@ -1,8 +1,8 @@
-import type { SettingFields, ValuesOf } from '../../shared/config/settings.js';
-import type { ExitMeanings, ExitName } from './exit-codes.js';
-import type { Output } from './output/output.js';
-import type { Target } from './target.js';
-import type { Headings } from './help/headings.js';
+import type { SettingFields, ValuesOf } from '../../shared/config/settings.ts';
+import type { ExitMeanings, ExitName } from './exit-codes.ts';
+import type { Output } from './output/output.ts';
+import type { Target } from './target.ts';
+import type { Headings } from './help/headings.ts';
 
 /** A positional argument. */
 export interface ArgumentSpec {

@@ -1,6 +1,6 @@
 import { status } from '@grpc/grpc-js';
-import { LtsError } from '../../shared/errors/lts-error.js';
-import { type Reason, reasons } from '../../shared/errors/reasons.js';
+import { LtsError } from '../../shared/errors/lts-error.ts';
+import { type Reason, reasons } from '../../shared/errors/reasons.ts';
 
 /** The exit codes with their general meanings. The help of a command lists only its own, and may word them differently. */
 export const exitCodes = {

@@ -1,9 +1,9 @@
 #!/usr/bin/env node
-import { exitCodes } from './exit-codes.js';
-import { tuneV8 } from './tune-v8.js';
+import { exitCodes } from './exit-codes.ts';
+import { tuneV8 } from './tune-v8.ts';
 
 tuneV8(process.argv[2]);
-const { runCommand } = await import('./run-command.js');
+const { runCommand } = await import('./run-command.ts');
 
 // `lts … | head` closes the pipe: not an error.
 process.stdout.on('error', (error: NodeJS.ErrnoException) =>

@@ -1,24 +1,24 @@
 import { Argument, Command, Option } from 'commander';
-import { describeSettings } from '../../shared/config/describe-settings.js';
-import { choice } from '../../shared/config/kinds.js';
-import { loadSettings } from '../../shared/config/load-settings.js';
-import { type AnySettings, defineSettings, type SettingFields, type Settings } from '../../shared/config/settings.js';
-import { LtsError } from '../../shared/errors/lts-error.js';
-import { systemClock } from '../../shared/time/clock.js';
-import { clientExits, configExits, serviceExits, storeExits } from './help/command-exits.js';
-import { clientHeadings, commandHeadings, serviceHeadings } from './help/headings.js';
-import { optionTexts, setHelp } from './help/layout.js';
-import type { ClientCommand } from './command.js';
-import { clientSettings } from './options/client-settings.js';
-import { exitCodes, type ExitName, exitOfError, generalMeanings } from './exit-codes.js';
-import { Output } from './output/output.js';
-import { processSettings } from './options/process-settings.js';
-import { watchRepeats } from './options/repeated-flags.js';
-import type { ServiceCommand } from './commands/service/service-command.js';
-import { addTestServer } from './commands/service/test-server.js';
-import { outputSettings, storeSettings, trackerSettings } from './commands/store/options.js';
-import { type StoreCommand } from './commands/store/store-command.js';
-import { UsageError } from './usage-error.js';
+import { describeSettings } from '../../shared/config/describe-settings.ts';
+import { choice } from '../../shared/config/kinds.ts';
+import { loadSettings } from '../../shared/config/load-settings.ts';
+import { type AnySettings, defineSettings, type SettingFields, type Settings } from '../../shared/config/settings.ts';
+import { LtsError } from '../../shared/errors/lts-error.ts';
+import { systemClock } from '../../shared/time/clock.ts';
+import { clientExits, configExits, serviceExits, storeExits } from './help/command-exits.ts';
+import { clientHeadings, commandHeadings, serviceHeadings } from './help/headings.ts';
+import { optionTexts, setHelp } from './help/layout.ts';
+import type { ClientCommand } from './command.ts';
+import { clientSettings } from './options/client-settings.ts';
+import { exitCodes, type ExitName, exitOfError, generalMeanings } from './exit-codes.ts';
+import { Output } from './output/output.ts';
+import { processSettings } from './options/process-settings.ts';
+import { watchRepeats } from './options/repeated-flags.ts';
+import type { ServiceCommand } from './commands/service/service-command.ts';
+import { addTestServer } from './commands/service/test-server.ts';
+import { outputSettings, storeSettings, trackerSettings } from './commands/store/options.ts';
+import { type StoreCommand } from './commands/store/store-command.ts';
+import { UsageError } from './usage-error.ts';
 
 export interface ProgramDeps {
   version: string;
@@ -164,10 +164,10 @@ async function runClient(
   const options = asUsage(() => loadSettings(own, { flags: flagsFor(own, given), env: {}, file: null })).values;
   if (common.access !== undefined) {
     const { access } = common;
-    const { checkCallerFolder } = await import('../../shared/access/access-folder.js');
+    const { checkCallerFolder } = await import('../../shared/access/access-folder.ts');
     asUsage(() => checkCallerFolder(access, systemClock.now()));
   }
-  const { Target } = await import('./target.js');
+  const { Target } = await import('./target.ts');
   const target = new Target(common.target, common.timeout, common.access, common.namespace);
   const args = subcommand.processedArgs.flat() as (string | undefined)[];
   try {
@@ -251,7 +251,7 @@ function addService(program: Command, service: ServiceCommand, otherKeys: readon
   setHelp(subcommand, { examples: service.examples, headings: serviceHeadings, note, exits: serviceExits });
   subcommand.action(async () => {
     const { config, ...flags } = subcommand.opts<{ config?: string }>();
-    const { failStart, serve } = await import('./commands/service/serve.js');
+    const { failStart, serve } = await import('./commands/service/serve.ts');
     try {
       await serve(service, { flags, file: config, otherKeys });
     } catch (error) {
@@ -285,7 +285,7 @@ function addConfig(
   setHelp(parent, { examples: ['lts config worker', 'lts config job-tracker --config lts.yaml'], exits: configExits });
   parent.action(async (name: string | undefined) => {
     const { config, output } = parent.opts<{ config?: string; output: 'table' | 'json' }>();
-    const { showConfig } = await import('./commands/service/show-config.js');
+    const { showConfig } = await import('./commands/service/show-config.ts');
     end(
       exitCodes[
         showConfig(name, services, { flags: {}, file: config, otherKeys, allowMissing: true }, new Output(output))

@@ -1,7 +1,7 @@
 import { createServer, type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { lts } from '../../test/kit/lts.js';
+import { lts } from '../../test/kit/lts.ts';
 
 it.each([401, 403, 502])('the command names a proxy that answers %i, and what helps', async (http) => {
   const proxy = createServer();

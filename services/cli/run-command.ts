@@ -1,12 +1,12 @@
 import { CommanderError } from 'commander';
-import { messageOf } from '../../shared/errors/lts-error.js';
-import { version } from '../../shared/version.js';
-import { clientCommands, nouns } from './commands/client-commands.js';
-import { exitCodes } from './exit-codes.js';
-import { createProgram } from './program.js';
-import { serviceCommands } from './commands/service/commands.js';
-import { storeCommands } from './commands/store/commands.js';
-import { UsageError } from './usage-error.js';
+import { messageOf } from '../../shared/errors/lts-error.ts';
+import { version } from '../../shared/version.ts';
+import { clientCommands, nouns } from './commands/client-commands.ts';
+import { exitCodes } from './exit-codes.ts';
+import { createProgram } from './program.ts';
+import { serviceCommands } from './commands/service/commands.ts';
+import { storeCommands } from './commands/store/commands.ts';
+import { UsageError } from './usage-error.ts';
 
 /** Runs `lts` with these words. Calls `end` when the command has ended, but not for running services. */
 export async function runCommand(words: readonly string[], end: (code: number) => void): Promise<void> {

@@ -1,10 +1,10 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { parseAddress } from '../../shared/config/address.js';
-import { LtsError } from '../../shared/errors/lts-error.js';
-import { rejectedResult } from '../../shared/grpc/submit-refusal.js';
-import { FakeTrackerForClients } from '../../test/kit/fake-tracker-for-clients.js';
-import { createSchedules } from './commands/crontab/store-entries.js';
-import { Target } from './target.js';
+import { parseAddress } from '../../shared/config/address.ts';
+import { LtsError } from '../../shared/errors/lts-error.ts';
+import { rejectedResult } from '../../shared/grpc/submit-refusal.ts';
+import { FakeTrackerForClients } from '../../test/kit/fake-tracker-for-clients.ts';
+import { createSchedules } from './commands/crontab/store-entries.ts';
+import { Target } from './target.ts';
 
 async function start(): Promise<[FakeTrackerForClients, Target]> {
   const tracker = await new FakeTrackerForClients().start();

@@ -1,18 +1,18 @@
 import { Client, type ServiceError, status } from '@grpc/grpc-js';
-import { type Address, formatAddress } from '../../shared/config/address.js';
-import { connectionText, tlsText } from '../../shared/errors/connection-text.js';
-import { fromGrpcError } from '../../shared/errors/grpc-status.js';
-import { LtsError, toLtsError } from '../../shared/errors/lts-error.js';
-import { httpAnswer } from '../../shared/errors/proxy-answer.js';
-import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
-import type { SubmitResult__Output } from '../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { openClient } from '../../shared/grpc/channel.js';
-import type { RequestOf, ResponseOf, UnaryName } from '../../shared/grpc/methods.js';
-import { rejectedResult } from '../../shared/grpc/submit-refusal.js';
-import { answerOf, startCall } from '../../shared/grpc/unary-call.js';
-import { type Clock, systemClock } from '../../shared/time/clock.js';
-import { callInNamespace } from '../../shared/namespace/calls.js';
-import { jobInNamespace } from '../../shared/namespace/groups.js';
+import { type Address, formatAddress } from '../../shared/config/address.ts';
+import { connectionText, tlsText } from '../../shared/errors/connection-text.ts';
+import { fromGrpcError } from '../../shared/errors/grpc-status.ts';
+import { LtsError, toLtsError } from '../../shared/errors/lts-error.ts';
+import { httpAnswer } from '../../shared/errors/proxy-answer.ts';
+import type { Job } from '../../shared/grpc/generated/lts/v1/Job.ts';
+import type { SubmitResult__Output } from '../../shared/grpc/generated/lts/v1/SubmitResult.ts';
+import { openClient } from '../../shared/grpc/channel.ts';
+import type { RequestOf, ResponseOf, UnaryName } from '../../shared/grpc/methods.ts';
+import { rejectedResult } from '../../shared/grpc/submit-refusal.ts';
+import { answerOf, startCall } from '../../shared/grpc/unary-call.ts';
+import { type Clock, systemClock } from '../../shared/time/clock.ts';
+import { callInNamespace } from '../../shared/namespace/calls.ts';
+import { jobInNamespace } from '../../shared/namespace/groups.ts';
 
 /** Maximum tries of one call that follow NOT_OWNER to the named owner. */
 const maxHops = 3;

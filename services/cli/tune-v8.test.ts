@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { expect, it } from 'vitest';
-import { serviceCommands } from './commands/service/commands.js';
-import { trackerCommands, trackerFlags } from './tune-v8.js';
+import { serviceCommands } from './commands/service/commands.ts';
+import { trackerCommands, trackerFlags } from './tune-v8.ts';
 
 it('names only commands that exist', () => {
   expect(serviceCommands.map(({ name }) => name)).toEqual(expect.arrayContaining([...trackerCommands]));

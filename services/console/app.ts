@@ -1,18 +1,18 @@
 import type { RequestListener } from 'node:http';
 import { getRequestListener } from '@hono/node-server';
-import { checkServerCertificate, consoleFiles, type Identity } from '../../shared/access/access-folder.js';
-import { watchFolder } from '../../shared/access/access-warnings.js';
-import { LastGood } from '../../shared/access/last-good.js';
-import { formatAddress } from '../../shared/config/address.js';
-import { announceAloneOverHttp } from '../../shared/grpc/lone-server.js';
-import { serveHttp } from '../../shared/http/serve-http.js';
-import type { Logger } from '../../shared/log/logger.js';
-import { reportToProbes } from '../../shared/probes/probe-reports.js';
-import { type Clock, systemClock } from '../../shared/time/clock.js';
-import type { ConsoleConfig } from './config.js';
-import { Polls } from './live/polls.js';
-import { createRoutes } from './routes.js';
-import { Gateway } from './rpc/gateway.js';
+import { checkServerCertificate, consoleFiles, type Identity } from '../../shared/access/access-folder.ts';
+import { watchFolder } from '../../shared/access/access-warnings.ts';
+import { LastGood } from '../../shared/access/last-good.ts';
+import { formatAddress } from '../../shared/config/address.ts';
+import { announceAloneOverHttp } from '../../shared/grpc/lone-server.ts';
+import { serveHttp } from '../../shared/http/serve-http.ts';
+import type { Logger } from '../../shared/log/logger.ts';
+import { reportToProbes } from '../../shared/probes/probe-reports.ts';
+import { type Clock, systemClock } from '../../shared/time/clock.ts';
+import type { ConsoleConfig } from './config.ts';
+import { Polls } from './live/polls.ts';
+import { createRoutes } from './routes.ts';
+import { Gateway } from './rpc/gateway.ts';
 
 /** A running console. */
 export interface RunningConsole {

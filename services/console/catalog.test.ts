@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { Rights } from '../../shared/access/rights.js';
-import { kindViewsFor } from './catalog.js';
-import type { KindView } from './web/catalog/kind-view.js';
+import { Rights } from '../../shared/access/rights.ts';
+import { kindViewsFor } from './catalog.ts';
+import type { KindView } from './web/catalog/kind-view.ts';
 
 function viewsWith(...grants: string[]): Record<string, KindView> {
   const views = kindViewsFor({ name: 'anna', token: '', rights: new Rights(grants), key: '' });

@@ -1,13 +1,13 @@
 /** Describes the kinds of the catalog to the pages, which therefore need no code for a new kind. */
 import type { Field } from 'protobufjs';
-import { messageOfKind } from '../../shared/catalog/entries.js';
-import { catalogKinds, type NamedKind } from '../../shared/catalog/kinds.js';
-import { type Caller, groupsFor } from './login/callers.js';
-import type { FieldForm, FieldView, KindView } from './web/catalog/kind-view.js';
-import { alarmingKinds } from '../../shared/catalog/alert-rule.js';
-import { channelFormats } from '../../shared/catalog/channel.js';
-import { problemKind } from '../../shared/problems/problem-kinds.js';
-import { languages } from '../../shared/problems/problem-texts.js';
+import { messageOfKind } from '../../shared/catalog/entries.ts';
+import { catalogKinds, type NamedKind } from '../../shared/catalog/kinds.ts';
+import { type Caller, groupsFor } from './login/callers.ts';
+import type { FieldForm, FieldView, KindView } from './web/catalog/kind-view.ts';
+import { alarmingKinds } from '../../shared/catalog/alert-rule.ts';
+import { channelFormats } from '../../shared/catalog/channel.ts';
+import { problemKind } from '../../shared/problems/problem-kinds.ts';
+import { languages } from '../../shared/problems/problem-texts.ts';
 
 const ruleKinds = alarmingKinds.filter((kind) => problemKind(kind).byRule);
 const webhooks = ['webhook', 'alertmanager'];

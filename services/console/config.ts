@@ -1,8 +1,8 @@
-import { accessSetting } from '../../shared/access/access-setting.js';
-import { address, bool, list, listenAddress, text } from '../../shared/config/kinds.js';
-import { requireInsecure } from '../../shared/config/require-insecure.js';
-import { defineSettings, type SettingsOf } from '../../shared/config/settings.js';
-import { allowedHostsSetting } from '../../shared/json-api/allowed-hosts.js';
+import { accessSetting } from '../../shared/access/access-setting.ts';
+import { address, bool, list, listenAddress, text } from '../../shared/config/kinds.ts';
+import { requireInsecure } from '../../shared/config/require-insecure.ts';
+import { defineSettings, type SettingsOf } from '../../shared/config/settings.ts';
+import { allowedHostsSetting } from '../../shared/json-api/allowed-hosts.ts';
 
 /** Settings of the console. */
 export const consoleSettings = defineSettings(

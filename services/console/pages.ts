@@ -4,8 +4,8 @@ import { PassThrough, Readable } from 'node:stream';
 import { createGzip } from 'node:zlib';
 import { serveStatic } from '@hono/node-server/serve-static';
 import { type Context, Hono } from 'hono';
-import { packageRoot } from '../../shared/package-root.js';
-import { listSourceOf, preloadLinks } from './page-files.js';
+import { packageRoot } from '../../shared/package-root.ts';
+import { listSourceOf, preloadLinks } from './page-files.ts';
 
 const folder = join(packageRoot, 'dist', 'services/console/web');
 const yearSeconds = 365 * 24 * 3_600;

@@ -1,22 +1,22 @@
 import { type Context, Hono } from 'hono';
 import { compress } from 'hono/compress';
 import { secureHeaders } from 'hono/secure-headers';
-import type { Logger } from '../../shared/log/logger.js';
-import type { Clock } from '../../shared/time/clock.js';
-import type { ConsoleConfig } from './config.js';
-import { refuseCrossSite } from '../../shared/json-api/guard.js';
-import { sendEvents } from './live/events.js';
-import { Prefetcher } from './live/prefetcher.js';
-import type { Polls } from './live/polls.js';
-import { Callers } from './login/callers.js';
-import { providerLogin } from './login/provider-login.js';
-import { providersOf } from './login/providers.js';
-import { Proxies } from './login/proxies.js';
-import { Sessions } from './login/session.js';
-import { pages } from './pages.js';
-import { bridge } from './rpc/bridge.js';
-import { answerFailures } from '../../shared/json-api/routes.js';
-import type { Gateway } from './rpc/gateway.js';
+import type { Logger } from '../../shared/log/logger.ts';
+import type { Clock } from '../../shared/time/clock.ts';
+import type { ConsoleConfig } from './config.ts';
+import { refuseCrossSite } from '../../shared/json-api/guard.ts';
+import { sendEvents } from './live/events.ts';
+import { Prefetcher } from './live/prefetcher.ts';
+import type { Polls } from './live/polls.ts';
+import { Callers } from './login/callers.ts';
+import { providerLogin } from './login/provider-login.ts';
+import { providersOf } from './login/providers.ts';
+import { Proxies } from './login/proxies.ts';
+import { Sessions } from './login/session.ts';
+import { pages } from './pages.ts';
+import { bridge } from './rpc/bridge.ts';
+import { answerFailures } from '../../shared/json-api/routes.ts';
+import type { Gateway } from './rpc/gateway.ts';
 
 export interface RouteDeps {
   gateway: Gateway;

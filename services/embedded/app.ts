@@ -1,3 +1,3 @@
 /* The scheduler on moved time, for other services. */
-export { type PlayedScheduler, startTestScheduler } from './test-scheduler.js';
-export { runTestServer, type TestServerOptions } from './test-server/test-server.js';
+export { type PlayedScheduler, startTestScheduler } from './test-scheduler.ts';
+export { runTestServer, type TestServerOptions } from './test-server/test-server.ts';

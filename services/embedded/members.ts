@@ -1,9 +1,9 @@
-import { type Logger, loggerOf } from '../../shared/log/logger.js';
-import { inNamespace } from '../../shared/namespace/names.js';
-import type { Started } from '../../shared/started.js';
-import { JobClient, type JobClientOptions } from '../job-client/index.js';
-import { startHooks } from '../task-tracker/app.js';
-import { type Runners, TaskTracker, type TaskTrackerOptions } from '../task-tracker/index.js';
+import { type Logger, loggerOf } from '../../shared/log/logger.ts';
+import { inNamespace } from '../../shared/namespace/names.ts';
+import type { Started } from '../../shared/started.ts';
+import { JobClient, type JobClientOptions } from '../job-client/index.ts';
+import { startHooks } from '../task-tracker/app.ts';
+import { type Runners, TaskTracker, type TaskTrackerOptions } from '../task-tracker/index.ts';
 
 /** Options of a worker that gets its tracker from the scheduler. */
 export type EmbeddedWorker = Omit<

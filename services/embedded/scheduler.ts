@@ -1,18 +1,18 @@
-import { LtsError } from '../../shared/errors/lts-error.js';
-import { type Logger, loggerOf } from '../../shared/log/logger.js';
-import { joinMetrics } from '../../shared/metrics/scrape.js';
+import { LtsError } from '../../shared/errors/lts-error.ts';
+import { type Logger, loggerOf } from '../../shared/log/logger.ts';
+import { joinMetrics } from '../../shared/metrics/scrape.ts';
 import { isBundled } from '../../shared/on-demand.cjs';
-import { Started } from '../../shared/started.js';
-import type { JobClient } from '../job-client/index.js';
-import type { RunningRelay } from '../job-client/relay/app.js';
-import type { RunningJobTracker } from '../job-tracker/app.js';
-import { jobTrackerSettings } from '../job-tracker/config.js';
-import type { Embedding } from '../standalone/app.js';
-import { settingsFor, type StandaloneConfig } from '../standalone/config.js';
-import type { TaskTracker, UndeliveredResult } from '../task-tracker/index.js';
-import { type MemberOptions, memberOptions, type Members, startMembers } from './members.js';
-import type { ServerSettings } from './server-settings.js';
-import { configOf, replicaOf } from './settings.js';
+import { Started } from '../../shared/started.ts';
+import type { JobClient } from '../job-client/index.ts';
+import type { RunningRelay } from '../job-client/relay/app.ts';
+import type { RunningJobTracker } from '../job-tracker/app.ts';
+import { jobTrackerSettings } from '../job-tracker/config.ts';
+import type { Embedding } from '../standalone/app.ts';
+import { settingsFor, type StandaloneConfig } from '../standalone/config.ts';
+import type { TaskTracker, UndeliveredResult } from '../task-tracker/index.ts';
+import { type MemberOptions, memberOptions, type Members, startMembers } from './members.ts';
+import type { ServerSettings } from './server-settings.ts';
+import { configOf, replicaOf } from './settings.ts';
 
 /** Options of `Scheduler.start`. */
 export interface SchedulerOptions extends MemberOptions {
@@ -145,7 +145,7 @@ async function withoutPorts(
   embedding: Embedding,
 ): Promise<Servers> {
   // Loaded only here, because in a bundle the import would fail before start() has named the remedy.
-  const { startJobTracker } = await import('../job-tracker/app.js');
+  const { startJobTracker } = await import('../job-tracker/app.ts');
   const deps = { log: log.child({ part: 'job-tracker' }), inProcess: true, ...embedding };
   return { tracker: started.add(await startJobTracker(settingsFor(jobTrackerSettings, config, {}), deps)) };
 }
@@ -158,7 +158,7 @@ async function withRelay(
   started: Started,
 ): Promise<RunningRelay | undefined> {
   if (config.outbox === undefined) return undefined;
-  const { startBuiltInRelay } = await import('../standalone/app.js');
+  const { startBuiltInRelay } = await import('../standalone/app.ts');
   const relay = startBuiltInRelay(config, trackerAddress, workerGroups, log);
   return relay && started.add(relay);
 }
@@ -169,7 +169,7 @@ async function withPorts(
   started: Started,
   embedding: Embedding,
 ): Promise<Servers> {
-  const { startServers } = await import('../standalone/app.js');
+  const { startServers } = await import('../standalone/app.ts');
   const { tracker, gateway, pages } = await startServers(config, log, started, embedding);
   return { tracker, gatewayAddress: gateway.address, consoleUrl: typeof pages === 'object' ? pages.url : undefined };
 }

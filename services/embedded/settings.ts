@@ -1,13 +1,13 @@
-import { formatAddress, parseAddress } from '../../shared/config/address.js';
-import { loadSettings } from '../../shared/config/load-settings.js';
-import { unknownOptions } from '../../shared/config/unknown-options.js';
-import { LtsError } from '../../shared/errors/lts-error.js';
-import { consoleSettings } from '../console/config.js';
-import { jobClientSettings } from '../job-client/config.js';
-import { jobTrackerSettings } from '../job-tracker/config.js';
-import type { Embedding } from '../standalone/app.js';
-import { type StandaloneConfig, standaloneSettings } from '../standalone/config.js';
-import type { ServerSettings } from './server-settings.js';
+import { formatAddress, parseAddress } from '../../shared/config/address.ts';
+import { loadSettings } from '../../shared/config/load-settings.ts';
+import { unknownOptions } from '../../shared/config/unknown-options.ts';
+import { LtsError } from '../../shared/errors/lts-error.ts';
+import { consoleSettings } from '../console/config.ts';
+import { jobClientSettings } from '../job-client/config.ts';
+import { jobTrackerSettings } from '../job-tracker/config.ts';
+import type { Embedding } from '../standalone/app.ts';
+import { type StandaloneConfig, standaloneSettings } from '../standalone/config.ts';
+import type { ServerSettings } from './server-settings.ts';
 
 const ofServers = { ...jobTrackerSettings.fields, ...jobClientSettings.fields, ...consoleSettings.fields };
 const serverSettings = Object.keys(standaloneSettings.fields).filter(

@@ -1,8 +1,8 @@
 // Apart from the implementation, whose declarations would make applications need the types of `pg`.
-import type { Attempt__Output } from '../../shared/grpc/generated/lts/v1/Attempt.js';
-import type { Duration } from '../../shared/job/new-fields.js';
-import type { JobClient } from '../job-client/index.js';
-import type { MemberOptions } from './members.js';
+import type { Attempt__Output } from '../../shared/grpc/generated/lts/v1/Attempt.ts';
+import type { Duration } from '../../shared/job/new-fields.ts';
+import type { JobClient } from '../job-client/index.ts';
+import type { MemberOptions } from './members.ts';
 
 /** Options of `testScheduler`. */
 export interface TestSchedulerOptions extends MemberOptions {

@@ -9,8 +9,8 @@ import {
   path,
   size,
   text,
-} from '../../shared/config/kinds.js';
-import { callerLimitSettings } from '../../shared/access/caller-limits.js';
+} from '../../shared/config/kinds.ts';
+import { callerLimitSettings } from '../../shared/access/caller-limits.ts';
 import {
   acceptPlainTextSetting,
   accessSetting,
@@ -19,10 +19,10 @@ import {
   zookeeperLoginSetting,
   zookeeperTlsSetting,
   requireCertificateSetting,
-} from '../../shared/access/access-setting.js';
-import { requireInsecure } from '../../shared/config/require-insecure.js';
-import { defineSettings, type SettingsOf } from '../../shared/config/settings.js';
-import { allowedHostsSetting } from '../../shared/json-api/allowed-hosts.js';
+} from '../../shared/access/access-setting.ts';
+import { requireInsecure } from '../../shared/config/require-insecure.ts';
+import { defineSettings, type SettingsOf } from '../../shared/config/settings.ts';
+import { allowedHostsSetting } from '../../shared/json-api/allowed-hosts.ts';
 
 /** Settings of the JobClient gateway. */
 export const jobClientSettings = defineSettings(

@@ -1,11 +1,11 @@
 import { hostname } from 'node:os';
-import type { Node } from '../../shared/grpc/generated/lts/v1/Node.js';
-import type { ReportGatewayRequest } from '../../shared/grpc/generated/lts/v1/ReportGatewayRequest.js';
-import type { Member, Subscription } from '../../shared/registry/registry.js';
-import type { Timer } from '../../shared/time/clock.js';
-import { every } from '../../shared/time/every.js';
-import { callAt } from './discover/call-owner.js';
-import type { ClientDeps } from './wire-client.js';
+import type { Node } from '../../shared/grpc/generated/lts/v1/Node.ts';
+import type { ReportGatewayRequest } from '../../shared/grpc/generated/lts/v1/ReportGatewayRequest.ts';
+import type { Member, Subscription } from '../../shared/registry/registry.ts';
+import type { Timer } from '../../shared/time/clock.ts';
+import { every } from '../../shared/time/every.ts';
+import { callAt } from './discover/call-owner.ts';
+import type { ClientDeps } from './wire-client.ts';
 
 const reportIntervalMs = 5_000;
 const reportTimeoutMs = 1_000;

@@ -1,16 +1,16 @@
 /*
  * The client library: everything that an application uses.
  */
-export { LtsError } from '../../shared/errors/lts-error.js';
-export type { ForceReason } from '../../shared/errors/force-advice.js';
-export type { Reason } from '../../shared/errors/reasons.js';
-export type { CancelJobRequest } from '../../shared/grpc/generated/lts/v1/CancelJobRequest.js';
-export type { CancelJobResponse } from '../../shared/grpc/generated/lts/v1/CancelJobResponse.js';
-export type { SubmitResult } from '../../shared/grpc/generated/lts/v1/SubmitResult.js';
-export type { MasterListener, Mastership } from '../../shared/master/master-lease.js';
-export type { OpenTelemetryApi } from '../../shared/trace/open-telemetry.js';
-export { newId } from '../../shared/ids.js';
-export { joinMetrics } from '../../shared/metrics/scrape.js';
+export { LtsError } from '../../shared/errors/lts-error.ts';
+export type { ForceReason } from '../../shared/errors/force-advice.ts';
+export type { Reason } from '../../shared/errors/reasons.ts';
+export type { CancelJobRequest } from '../../shared/grpc/generated/lts/v1/CancelJobRequest.ts';
+export type { CancelJobResponse } from '../../shared/grpc/generated/lts/v1/CancelJobResponse.ts';
+export type { SubmitResult } from '../../shared/grpc/generated/lts/v1/SubmitResult.ts';
+export type { MasterListener, Mastership } from '../../shared/master/master-lease.ts';
+export type { OpenTelemetryApi } from '../../shared/trace/open-telemetry.ts';
+export { newId } from '../../shared/ids.ts';
+export { joinMetrics } from '../../shared/metrics/scrape.ts';
 export {
   type CancelledJobs,
   type Instance,
@@ -18,20 +18,20 @@ export {
   type ResultOptions,
   type SubmittedJob,
   type SubmittedTypedJob,
-} from './job-client.js';
-export type { JobClientOptions } from './options.js';
-export type { JobFilter, JobName, JobRetry, RunErasure, RunName, RunRetry } from './jobs/check-requests.js';
-export type { MessageOptions } from './jobs/messages.js';
-export type { Attempt, Explanation, GroupCounts } from './jobs/read-runs.js';
-export type { FollowLogsOptions, LogLine } from './jobs/read-logs.js';
-export type { TypedJob } from '../../shared/job/library/typed-job.js';
-export type { GroupLimitChange, KeyFilter, KeyLimitChange } from './limits/limits.js';
-export { JobFailed, type RunOptions } from './jobs/run-job.js';
-export type { JobResult, ResultHandler, ResultSubscription } from './results/result-receiver.js';
-export type { AppliedDefinitions, Definitions } from './schedules/apply.js';
-export type { NewCalendar } from './schedules/calendars.js';
-export type { NewBackfill, NewPreview, NewTrigger, ScheduleChange, ScheduleFilter } from './schedules/schedules.js';
-export { outboxRow, outboxSchema } from './transactional/outbox-row.js';
+} from './job-client.ts';
+export type { JobClientOptions } from './options.ts';
+export type { JobFilter, JobName, JobRetry, RunErasure, RunName, RunRetry } from './jobs/check-requests.ts';
+export type { MessageOptions } from './jobs/messages.ts';
+export type { Attempt, Explanation, GroupCounts } from './jobs/read-runs.ts';
+export type { FollowLogsOptions, LogLine } from './jobs/read-logs.ts';
+export type { TypedJob } from '../../shared/job/library/typed-job.ts';
+export type { GroupLimitChange, KeyFilter, KeyLimitChange } from './limits/limits.ts';
+export { JobFailed, type RunOptions } from './jobs/run-job.ts';
+export type { JobResult, ResultHandler, ResultSubscription } from './results/result-receiver.ts';
+export type { AppliedDefinitions, Definitions } from './schedules/apply.ts';
+export type { NewCalendar } from './schedules/calendars.ts';
+export type { NewBackfill, NewPreview, NewTrigger, ScheduleChange, ScheduleFilter } from './schedules/schedules.ts';
+export { outboxRow, outboxSchema } from './transactional/outbox-row.ts';
 export type {
   DuplicateRow,
   FlushResult,
@@ -42,7 +42,7 @@ export type {
   RelayOptions,
   SubmitRow,
   SubmitRowOptions,
-} from './transactional/types.js';
+} from './transactional/types.ts';
 export type {
   Duration,
   NewEdge,
@@ -52,9 +52,9 @@ export type {
   NewStepJob,
   NewWait,
   NewWorkflow,
-} from '../../shared/job/new-fields.js';
-export type { ListedStep } from '../../shared/workflow/list-steps.js';
-export type { DecisionOptions, HoldOptions, StepRetry } from './workflows/workflows.js';
+} from '../../shared/job/new-fields.ts';
+export type { ListedStep } from '../../shared/workflow/list-steps.ts';
+export type { DecisionOptions, HoldOptions, StepRetry } from './workflows/workflows.ts';
 export type {
   CronReading,
   NewBlockingPolicy,
@@ -65,6 +65,6 @@ export type {
   NewMisfirePolicy,
   NewPlacement,
   NewRetryPolicy,
-} from '../../shared/job/new-job.js';
-export type { NewFailureHandler } from '../../shared/definitions/failure.js';
-export type * from './inferred-types.js';
+} from '../../shared/job/new-job.ts';
+export type { NewFailureHandler } from '../../shared/definitions/failure.ts';
+export type * from './inferred-types.ts';

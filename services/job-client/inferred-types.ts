@@ -1,8 +1,8 @@
 /* Types that the entry exports only for inferred declarations; see shared/job/inferred-types.ts. */
-export type * from '../../shared/job/inferred-types.js';
-export type { ScheduleName } from '../../shared/job/check-schedule-request.js';
-export type { Messages } from './jobs/messages.js';
-export type { Limits } from './limits/limits.js';
-export type { Calendars } from './schedules/calendars.js';
-export type { Schedules } from './schedules/schedules.js';
-export type { Workflows } from './workflows/workflows.js';
+export type * from '../../shared/job/inferred-types.ts';
+export type { ScheduleName } from '../../shared/job/check-schedule-request.ts';
+export type { Messages } from './jobs/messages.ts';
+export type { Limits } from './limits/limits.ts';
+export type { Calendars } from './schedules/calendars.ts';
+export type { Schedules } from './schedules/schedules.ts';
+export type { Workflows } from './workflows/workflows.ts';

@@ -1,34 +1,34 @@
-import { checkCallerFolder } from '../../shared/access/access-folder.js';
-import { Messages } from './jobs/messages.js';
-import { watchFolder } from '../../shared/access/access-warnings.js';
+import { checkCallerFolder } from '../../shared/access/access-folder.ts';
+import { Messages } from './jobs/messages.ts';
+import { watchFolder } from '../../shared/access/access-warnings.ts';
 import { randomBytes } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import { hostname } from 'node:os';
-import { unknownOptions } from '../../shared/config/unknown-options.js';
-import { LtsError } from '../../shared/errors/lts-error.js';
-import { requireAccepted } from '../../shared/grpc/submit-refusal.js';
-import type { CancelJobResponse__Output } from '../../shared/grpc/generated/lts/v1/CancelJobResponse.js';
-import type { SubmitResult__Output } from '../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import type { Instance__Output } from '../../shared/grpc/generated/lts/v1/Instance.js';
-import type { ListInstancesResponse__Output } from '../../shared/grpc/generated/lts/v1/ListInstancesResponse.js';
-import type { EraseJobsResponse__Output } from '../../shared/grpc/generated/lts/v1/EraseJobsResponse.js';
-import type { RetryJobsResponse__Output } from '../../shared/grpc/generated/lts/v1/RetryJobsResponse.js';
-import type { RunNowResponse__Output } from '../../shared/grpc/generated/lts/v1/RunNowResponse.js';
-import type { GroupMaster__Output } from '../../shared/grpc/generated/lts/v1/GroupMaster.js';
-import { type Logger, loggerOf } from '../../shared/log/logger.js';
+import { unknownOptions } from '../../shared/config/unknown-options.ts';
+import { LtsError } from '../../shared/errors/lts-error.ts';
+import { requireAccepted } from '../../shared/grpc/submit-refusal.ts';
+import type { CancelJobResponse__Output } from '../../shared/grpc/generated/lts/v1/CancelJobResponse.ts';
+import type { SubmitResult__Output } from '../../shared/grpc/generated/lts/v1/SubmitResult.ts';
+import type { Instance__Output } from '../../shared/grpc/generated/lts/v1/Instance.ts';
+import type { ListInstancesResponse__Output } from '../../shared/grpc/generated/lts/v1/ListInstancesResponse.ts';
+import type { EraseJobsResponse__Output } from '../../shared/grpc/generated/lts/v1/EraseJobsResponse.ts';
+import type { RetryJobsResponse__Output } from '../../shared/grpc/generated/lts/v1/RetryJobsResponse.ts';
+import type { RunNowResponse__Output } from '../../shared/grpc/generated/lts/v1/RunNowResponse.ts';
+import type { GroupMaster__Output } from '../../shared/grpc/generated/lts/v1/GroupMaster.ts';
+import { type Logger, loggerOf } from '../../shared/log/logger.ts';
 import {
   MasterLease,
   type MasterListener,
   type Mastership,
   notifyListeners,
-} from '../../shared/master/master-lease.js';
-import { accessFor, clockFor } from '../../shared/grpc/in-process.js';
-import { systemClock, type Timer } from '../../shared/time/clock.js';
-import { callOwner } from './discover/call-owner.js';
-import { cancelRun, eraseRuns, retryRuns } from './jobs/change-runs.js';
-import { checkJobFilter, checkJobName } from './jobs/check-requests.js';
-import type { JobFilter, RunErasure, RunName, RunRetry } from './jobs/check-requests.js';
-import { followLogs, type FollowLogsOptions, type LogLine, readLogs } from './jobs/read-logs.js';
+} from '../../shared/master/master-lease.ts';
+import { accessFor, clockFor } from '../../shared/grpc/in-process.ts';
+import { systemClock, type Timer } from '../../shared/time/clock.ts';
+import { callOwner } from './discover/call-owner.ts';
+import { cancelRun, eraseRuns, retryRuns } from './jobs/change-runs.ts';
+import { checkJobFilter, checkJobName } from './jobs/check-requests.ts';
+import type { JobFilter, RunErasure, RunName, RunRetry } from './jobs/check-requests.ts';
+import { followLogs, type FollowLogsOptions, type LogLine, readLogs } from './jobs/read-logs.ts';
 import {
   type Attempt,
   countRuns,
@@ -37,32 +37,32 @@ import {
   runFinder,
   type GroupCounts,
   readAttempts,
-} from './jobs/read-runs.js';
-import { runJob, type RunJobDeps, type RunOptions, waitForSuccess } from './jobs/run-job.js';
-import { callTimeoutMs, signalJob } from './jobs/signal-job.js';
-import { EndWaiter, readInstance } from './jobs/wait-for-end.js';
-import { Limits } from './limits/limits.js';
-import { clientMetrics } from './metrics.js';
-import { type JobClientOptions, knownOptions } from './options.js';
-import { type ClientDeps, wireClient } from './wire-client.js';
-import { toRouter } from './discover/to-router.js';
-import { type ResultHandler, ResultReceiver, type ResultSubscription } from './results/result-receiver.js';
-import { groupForm } from '../../shared/job/job-names.js';
-import { Tracer, tracingProblems } from '../../shared/trace/open-telemetry.js';
-import type { TraceContext } from '../../shared/trace/trace-context.js';
-import { inNamespace, namespaceProblems } from '../../shared/namespace/names.js';
-import { type AppliedDefinitions, applyDefinitions, type Definitions } from './schedules/apply.js';
-import { Calendars } from './schedules/calendars.js';
-import { Schedules } from './schedules/schedules.js';
-import type { JobInput } from '../../shared/job/new-job.js';
-import { type ResultType, type TypedJob, withReaderOf, withResultOf } from '../../shared/job/library/typed-job.js';
-import { fromValues } from './submit/pending-job.js';
-import { refusedValue, ResultList } from './submit/submitter.js';
-import { atTestTime } from './submit/test-time.js';
-import { withSendSpan } from './submit/send-span.js';
-import type { Relay, RelayOptions } from './transactional/types.js';
-import { Workflows } from './workflows/workflows.js';
-import { sendBatch } from './submit/send-batch.js';
+} from './jobs/read-runs.ts';
+import { runJob, type RunJobDeps, type RunOptions, waitForSuccess } from './jobs/run-job.ts';
+import { callTimeoutMs, signalJob } from './jobs/signal-job.ts';
+import { EndWaiter, readInstance } from './jobs/wait-for-end.ts';
+import { Limits } from './limits/limits.ts';
+import { clientMetrics } from './metrics.ts';
+import { type JobClientOptions, knownOptions } from './options.ts';
+import { type ClientDeps, wireClient } from './wire-client.ts';
+import { toRouter } from './discover/to-router.ts';
+import { type ResultHandler, ResultReceiver, type ResultSubscription } from './results/result-receiver.ts';
+import { groupForm } from '../../shared/job/job-names.ts';
+import { Tracer, tracingProblems } from '../../shared/trace/open-telemetry.ts';
+import type { TraceContext } from '../../shared/trace/trace-context.ts';
+import { inNamespace, namespaceProblems } from '../../shared/namespace/names.ts';
+import { type AppliedDefinitions, applyDefinitions, type Definitions } from './schedules/apply.ts';
+import { Calendars } from './schedules/calendars.ts';
+import { Schedules } from './schedules/schedules.ts';
+import type { JobInput } from '../../shared/job/new-job.ts';
+import { type ResultType, type TypedJob, withReaderOf, withResultOf } from '../../shared/job/library/typed-job.ts';
+import { fromValues } from './submit/pending-job.ts';
+import { refusedValue, ResultList } from './submit/submitter.ts';
+import { atTestTime } from './submit/test-time.ts';
+import { withSendSpan } from './submit/send-span.ts';
+import type { Relay, RelayOptions } from './transactional/types.ts';
+import { Workflows } from './workflows/workflows.ts';
+import { sendBatch } from './submit/send-batch.ts';
 
 /** A run of a job. */
 export type Instance = Instance__Output;

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { packageRoot } from '../../shared/package-root.js';
+import { packageRoot } from '../../shared/package-root.ts';
 
 /** Prints the path or URL of each script that V8 compiles for an import, whether ESM or CommonJS. */
 const listScripts = `

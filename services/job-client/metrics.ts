@@ -1,8 +1,8 @@
-import type { FailStore } from '../../shared/failstore/fail-store.js';
-import { Scrape } from '../../shared/metrics/scrape.js';
-import type { RelayState } from './transactional/outbox-relay.js';
-import type { ClientDeps } from './wire-client.js';
-import { failStoreProblems } from './unsent/old-entries.js';
+import type { FailStore } from '../../shared/failstore/fail-store.ts';
+import { Scrape } from '../../shared/metrics/scrape.ts';
+import type { RelayState } from './transactional/outbox-relay.ts';
+import type { ClientDeps } from './wire-client.ts';
+import { failStoreProblems } from './unsent/old-entries.ts';
 
 /** Returns the metrics of a gateway or a client in the text format of Prometheus. */
 export function clientMetrics({

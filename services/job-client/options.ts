@@ -1,5 +1,5 @@
-import type { LogOption } from '../../shared/log/logger.js';
-import type { OpenTelemetryApi } from '../../shared/trace/open-telemetry.js';
+import type { LogOption } from '../../shared/log/logger.ts';
+import type { OpenTelemetryApi } from '../../shared/trace/open-telemetry.ts';
 
 /** Options of a JobClient. Set `trackers` or `gateway`. */
 export interface JobClientOptions {

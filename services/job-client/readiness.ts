@@ -1,8 +1,8 @@
-import type { GetClusterResponse__Output } from '../../shared/grpc/generated/lts/v1/GetClusterResponse.js';
-import type { Timer } from '../../shared/time/clock.js';
-import { callAt } from './discover/call-owner.js';
-import type { RunningServices } from './rpc/serve.js';
-import type { ClientDeps } from './wire-client.js';
+import type { GetClusterResponse__Output } from '../../shared/grpc/generated/lts/v1/GetClusterResponse.ts';
+import type { Timer } from '../../shared/time/clock.ts';
+import { callAt } from './discover/call-owner.ts';
+import type { RunningServices } from './rpc/serve.ts';
+import type { ClientDeps } from './wire-client.ts';
 
 const checkIntervalMs = 500;
 const pollIntervalMs = 5_000;

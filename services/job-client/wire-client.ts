@@ -1,22 +1,22 @@
 import { join, resolve } from 'node:path';
-import { makeDataFolder } from '../../shared/disk/data-folder.js';
-import { type FailStore, openFailStore } from '../../shared/failstore/fail-store.js';
-import type { StoreScope } from '../../shared/failstore/folder-identity.js';
-import { keepTakingOver } from '../../shared/failstore/keep-taking-over.js';
-import { newId } from '../../shared/ids.js';
-import { LogThrottle } from '../../shared/log/log-throttle.js';
-import type { Logger } from '../../shared/log/logger.js';
-import type { Clock } from '../../shared/time/clock.js';
-import type { CallDeps } from './discover/call-owner.js';
-import { Cutoff } from './discover/cutoff.js';
-import type { Router } from './discover/router.js';
-import { TrackerClients } from './discover/tracker-clients.js';
-import { Drain } from './unsent/drain.js';
-import { orderKeyOfEntry } from './unsent/entries.js';
-import { UnsentJobs } from './unsent/unsent-jobs.js';
-import { Canceller } from './submit/canceller.js';
-import { Submitter } from './submit/submitter.js';
-import { Relays } from './transactional/relays.js';
+import { makeDataFolder } from '../../shared/disk/data-folder.ts';
+import { type FailStore, openFailStore } from '../../shared/failstore/fail-store.ts';
+import type { StoreScope } from '../../shared/failstore/folder-identity.ts';
+import { keepTakingOver } from '../../shared/failstore/keep-taking-over.ts';
+import { newId } from '../../shared/ids.ts';
+import { LogThrottle } from '../../shared/log/log-throttle.ts';
+import type { Logger } from '../../shared/log/logger.ts';
+import type { Clock } from '../../shared/time/clock.ts';
+import type { CallDeps } from './discover/call-owner.ts';
+import { Cutoff } from './discover/cutoff.ts';
+import type { Router } from './discover/router.ts';
+import { TrackerClients } from './discover/tracker-clients.ts';
+import { Drain } from './unsent/drain.ts';
+import { orderKeyOfEntry } from './unsent/entries.ts';
+import { UnsentJobs } from './unsent/unsent-jobs.ts';
+import { Canceller } from './submit/canceller.ts';
+import { Submitter } from './submit/submitter.ts';
+import { Relays } from './transactional/relays.ts';
 
 /** Options that the library and the gateway share. */
 export interface WireClientOptions {

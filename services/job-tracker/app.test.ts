@@ -3,10 +3,10 @@ import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { loadSettings } from '../../shared/config/load-settings.js';
-import { silentLogger } from '../../shared/log/logger.js';
-import { startJobTracker } from './app.js';
-import { jobTrackerSettings } from './config.js';
+import { loadSettings } from '../../shared/config/load-settings.ts';
+import { silentLogger } from '../../shared/log/logger.ts';
+import { startJobTracker } from './app.ts';
+import { jobTrackerSettings } from './config.ts';
 
 const dataDir = mkdtempSync(join(tmpdir(), 'lts-network-'));
 

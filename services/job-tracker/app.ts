@@ -1,24 +1,24 @@
 import { statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
-import { logWarnings } from '../../shared/access/access-warnings.js';
-import type { ServerAccess } from '../../shared/access/server-access.js';
-import { tlsOf } from '../../shared/access/access-setting.js';
-import { formatAddress } from '../../shared/config/address.js';
-import { LtsError } from '../../shared/errors/lts-error.js';
-import type { Health } from '../../shared/grpc/health.js';
-import { newId } from '../../shared/ids.js';
-import type { Logger } from '../../shared/log/logger.js';
-import { version } from '../../shared/version.js';
-import { tzdataVersion } from '../../shared/schedule/tzdata.js';
-import { oneTimeEvent } from '../../shared/one-time-event.js';
-import { LocalRegistry } from '../../shared/registry/registries/local.js';
-import type { Member, Registry } from '../../shared/registry/registry.js';
-import { openHealthSocket } from '../../shared/health-socket/health-socket.js';
-import { type Clock, systemClock } from '../../shared/time/clock.js';
-import { withDeadline } from '../../shared/time/deadline.js';
-import type { SendNotice } from './operations/alerts/channels/notice.js';
-import { type JobTrackerConfig, registryOf } from './config.js';
+import { logWarnings } from '../../shared/access/access-warnings.ts';
+import type { ServerAccess } from '../../shared/access/server-access.ts';
+import { tlsOf } from '../../shared/access/access-setting.ts';
+import { formatAddress } from '../../shared/config/address.ts';
+import { LtsError } from '../../shared/errors/lts-error.ts';
+import type { Health } from '../../shared/grpc/health.ts';
+import { newId } from '../../shared/ids.ts';
+import type { Logger } from '../../shared/log/logger.ts';
+import { version } from '../../shared/version.ts';
+import { tzdataVersion } from '../../shared/schedule/tzdata.ts';
+import { oneTimeEvent } from '../../shared/one-time-event.ts';
+import { LocalRegistry } from '../../shared/registry/registries/local.ts';
+import type { Member, Registry } from '../../shared/registry/registry.ts';
+import { openHealthSocket } from '../../shared/health-socket/health-socket.ts';
+import { type Clock, systemClock } from '../../shared/time/clock.ts';
+import { withDeadline } from '../../shared/time/deadline.ts';
+import type { SendNotice } from './operations/alerts/channels/notice.ts';
+import { type JobTrackerConfig, registryOf } from './config.ts';
 import {
   adoptAbove,
   adoptStore,
@@ -26,22 +26,22 @@ import {
   refuseOlderTrackers,
   refuseTrackers,
   registeredTrackers,
-} from './cluster/adopt-store.js';
-import { loadSharedTimelines } from './cluster/shared-timelines.js';
-import { refuseSecondStore } from './cluster/store-identity.js';
-import { lostAfterOf } from './lost-after.js';
-import { outsideWork } from './core/reads/watches/outside-work.js';
-import { lockAfterDrain, lockAlone, makeFolder } from './store/store-folder.js';
-import { admitRegistry } from './store/named-registry.js';
-import type { QueueStore } from './store/queue-store.js';
-import type { Copied } from './store/copy/copy-store.js';
-import type { ConfiguredPostgres } from './store/postgres/configured-postgres.js';
-import { readRegistryFile, writeRegistryFile } from './store/sqlite/registry-file.js';
-import type { AdoptedStore, StoreTools } from './store/store-tools.js';
-import { type Endpoint, inProcessEndpoint, portEndpoint } from './rpc/endpoint.js';
-import { serve } from './rpc/serve.js';
-import type { TrackerPorts } from './tracker-ports.js';
-import { Tracker } from './tracker.js';
+} from './cluster/adopt-store.ts';
+import { loadSharedTimelines } from './cluster/shared-timelines.ts';
+import { refuseSecondStore } from './cluster/store-identity.ts';
+import { lostAfterOf } from './lost-after.ts';
+import { outsideWork } from './core/reads/watches/outside-work.ts';
+import { lockAfterDrain, lockAlone, makeFolder } from './store/store-folder.ts';
+import { admitRegistry } from './store/named-registry.ts';
+import type { QueueStore } from './store/queue-store.ts';
+import type { Copied } from './store/copy/copy-store.ts';
+import type { ConfiguredPostgres } from './store/postgres/configured-postgres.ts';
+import { readRegistryFile, writeRegistryFile } from './store/sqlite/registry-file.ts';
+import type { AdoptedStore, StoreTools } from './store/store-tools.ts';
+import { type Endpoint, inProcessEndpoint, portEndpoint } from './rpc/endpoint.ts';
+import { serve } from './rpc/serve.ts';
+import type { TrackerPorts } from './tracker-ports.ts';
+import { Tracker } from './tracker.ts';
 
 export interface JobTrackerDeps {
   log: Logger;
@@ -149,7 +149,7 @@ export async function startJobTracker(config: JobTrackerConfig, deps: JobTracker
 /** Loads the sender with the first notice, unless it has settings to check. Throws CONFIG_INVALID. */
 async function senderOf(config: JobTrackerConfig, clock: Clock, log: Logger): Promise<SendNotice> {
   const load = async (): Promise<SendNotice> =>
-    (await import('./operations/alerts/channels/send-notice.js')).noticeSender(config, { clock, log });
+    (await import('./operations/alerts/channels/send-notice.ts')).noticeSender(config, { clock, log });
   if (config.channelTargets.length > 0 || config.channelConnections !== undefined) return load();
   let sender: Promise<SendNotice> | undefined;
   return async (channel, notice) => (await (sender ??= load()))(channel, notice);
@@ -230,12 +230,12 @@ async function open(
 /** A tracker that is alone and advertises the address on which it listens has no address to check. */
 async function probeOf(config: JobTrackerConfig): Promise<TrackerPorts['probeAddress']> {
   if (registryOf(config) === 'none' && config.advertise === undefined) return undefined;
-  return (await import('./cluster/membership/probe-address.js')).probeAddress;
+  return (await import('./cluster/membership/probe-address.ts')).probeAddress;
 }
 
 async function accessOf({ access, requireCertificate }: JobTrackerConfig): Promise<ServerAccess | undefined> {
   if (access === undefined) return undefined;
-  return (await import('../../shared/access/server-access.js')).serverAccess(access, requireCertificate);
+  return (await import('../../shared/access/server-access.ts')).serverAccess(access, requireCertificate);
 }
 
 async function endpointOf(config: JobTrackerConfig, deps: JobTrackerDeps, tracker: Tracker): Promise<Endpoint> {
@@ -243,7 +243,7 @@ async function endpointOf(config: JobTrackerConfig, deps: JobTrackerDeps, tracke
   if (replica === undefined)
     return inProcess ? inProcessEndpoint(clock) : portEndpoint(config, log, clock, registryOf(config) === 'none');
   const findHost = async (): Promise<string> => replica.host ?? (await postgresOf(config)).localHost();
-  return (await import('./rpc/replica-endpoint.js')).replicaEndpoint(findHost, replica.port, tracker.deps, log);
+  return (await import('./rpc/replica-endpoint.ts')).replicaEndpoint(findHost, replica.port, tracker.deps, log);
 }
 
 /**
@@ -289,7 +289,7 @@ function partitionsOf({ partitions, store }: JobTrackerConfig): number {
 }
 
 async function postgresOf(config: JobTrackerConfig, clock: Clock = systemClock): Promise<ConfiguredPostgres> {
-  return (await import('./store/postgres/configured-postgres.js')).configuredPostgres(config, clock);
+  return (await import('./store/postgres/configured-postgres.ts')).configuredPostgres(config, clock);
 }
 
 async function createStore(
@@ -304,8 +304,8 @@ async function createStore(
   }
   const startThread =
     onInlineStoreCall &&
-    (await (await import('./store/sqlite/threads/inline-threads.js')).inlineThreads(clock, onInlineStoreCall));
-  const { createSqliteStore } = await import('./store/sqlite/sqlite-store.js');
+    (await (await import('./store/sqlite/threads/inline-threads.ts')).inlineThreads(clock, onInlineStoreCall));
+  const { createSqliteStore } = await import('./store/sqlite/sqlite-store.ts');
   const wanted = { file: sqliteFileOf(config), cluster: config.cluster, partitions };
   return createSqliteStore({ ...wanted, lockWaitMs: config.lockWait, startThread, ...(clock.test && { clock }) });
 }
@@ -318,7 +318,7 @@ async function isStoreMissing(config: JobTrackerConfig, clock: Clock): Promise<b
 
 async function isStoreOutdated(config: JobTrackerConfig, clock: Clock): Promise<boolean> {
   if (config.store === 'postgres') return (await postgresOf(config, clock)).isOutdated();
-  return (await import('./store/sqlite/stored-schema.js')).isOutdated(sqliteFileOf(config));
+  return (await import('./store/sqlite/stored-schema.ts')).isOutdated(sqliteFileOf(config));
 }
 
 /** Asks ZooKeeper for old trackers if opening the store would migrate it. The stores check for all other trackers. */
@@ -346,7 +346,7 @@ export async function openStoreTools(config: JobTrackerConfig, log: Logger): Pro
 async function toolsOf(config: JobTrackerConfig): Promise<StoreTools> {
   const { cluster, partitions } = config;
   if (config.store === 'postgres') return (await postgresOf(config)).tools(partitions);
-  const { SqliteTools } = await import('./store/sqlite/sqlite-tools.js');
+  const { SqliteTools } = await import('./store/sqlite/sqlite-tools.ts');
   return new SqliteTools({ file: sqliteFileOf(config), cluster, partitions: partitionsOf(config) }, config.lockWait);
 }
 
@@ -437,7 +437,7 @@ async function createRegistry(config: JobTrackerConfig, log: Logger, clock: Cloc
   const { sessionTimeout: sessionTimeoutMs } = config;
   if (config.registry === 'postgres') return (await postgresOf(config, clock)).registry(sessionTimeoutMs, log);
   if (config.zookeeper === undefined) return new LocalRegistry(undefined, log);
-  const { ZooKeeperRegistry } = await import('../../shared/registry/registries/zookeeper/zookeeper-registry.js');
+  const { ZooKeeperRegistry } = await import('../../shared/registry/registries/zookeeper/zookeeper-registry.ts');
   return new ZooKeeperRegistry({
     connect: config.zookeeper,
     tls: config.zookeeperTls,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { loadSettings } from '../../shared/config/load-settings.js';
-import { jobTrackerSettings } from './config.js';
+import { loadSettings } from '../../shared/config/load-settings.ts';
+import { jobTrackerSettings } from './config.ts';
 
 const start = (flags: Record<string, unknown>): unknown =>
   loadSettings(jobTrackerSettings, { flags: { insecure: true, ...flags }, env: {} });

@@ -1,4 +1,4 @@
-import { formatAddress } from '../../shared/config/address.js';
+import { formatAddress } from '../../shared/config/address.ts';
 import {
   address,
   bool,
@@ -13,8 +13,8 @@ import {
   size,
   target,
   text,
-} from '../../shared/config/kinds.js';
-import { callerLimitSettings } from '../../shared/access/caller-limits.js';
+} from '../../shared/config/kinds.ts';
+import { callerLimitSettings } from '../../shared/access/caller-limits.ts';
 import {
   acceptPlainTextSetting,
   accessSetting,
@@ -23,12 +23,12 @@ import {
   zookeeperLoginSetting,
   zookeeperTlsSetting,
   requireCertificateSetting,
-} from '../../shared/access/access-setting.js';
-import { requireInsecure } from '../../shared/config/require-insecure.js';
-import { defineSettings, type SettingsOf } from '../../shared/config/settings.js';
-import { LtsError } from '../../shared/errors/lts-error.js';
-import { type RegistryKind, registryKinds } from '../../shared/registry/registry.js';
-import { durabilitySettings } from './store/durability-settings.js';
+} from '../../shared/access/access-setting.ts';
+import { requireInsecure } from '../../shared/config/require-insecure.ts';
+import { defineSettings, type SettingsOf } from '../../shared/config/settings.ts';
+import { LtsError } from '../../shared/errors/lts-error.ts';
+import { type RegistryKind, registryKinds } from '../../shared/registry/registry.ts';
+import { durabilitySettings } from './store/durability-settings.ts';
 
 /** Wildcard hosts, 0.0.0.0 or ::, which other hosts cannot call. */
 const wildcard = /^[0.:]+$/;

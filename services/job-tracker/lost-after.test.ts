@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { loadSettings } from '../../shared/config/load-settings.js';
-import { type Logger, silentLogger } from '../../shared/log/logger.js';
-import { jobTrackerSettings } from './config.js';
-import { lostAfterOf } from './lost-after.js';
+import { loadSettings } from '../../shared/config/load-settings.ts';
+import { type Logger, silentLogger } from '../../shared/log/logger.ts';
+import { jobTrackerSettings } from './config.ts';
+import { lostAfterOf } from './lost-after.ts';
 
 const zookeeper = '127.0.0.1:2181';
 

@@ -1,5 +1,5 @@
-import type { Logger } from '../../shared/log/logger.js';
-import { type JobTrackerConfig, registryOf } from './config.js';
+import type { Logger } from '../../shared/log/logger.ts';
+import { type JobTrackerConfig, registryOf } from './config.ts';
 
 const minDefaultMs = 15_000;
 /** Minimum time for a successor to load its partitions, and for workers to find it. */

@@ -1,14 +1,14 @@
-import type { ServerAccess } from '../../shared/access/server-access.js';
-import type { LtsError } from '../../shared/errors/lts-error.js';
-import type { Logger } from '../../shared/log/logger.js';
-import type { Member, Registry } from '../../shared/registry/registry.js';
-import type { Clock } from '../../shared/time/clock.js';
-import type { SendNotice } from './operations/alerts/channels/notice.js';
-import type { JobTrackerConfig } from './config.js';
-import type { TestSizes } from './core/queue/owned-groups.js';
-import type { QueueStore } from './store/queue-store.js';
-import type { ProbeAddress } from './cluster/membership/probe-address.js';
-import type { OwnershipEvents } from './core/ownership/ownership-ports.js';
+import type { ServerAccess } from '../../shared/access/server-access.ts';
+import type { LtsError } from '../../shared/errors/lts-error.ts';
+import type { Logger } from '../../shared/log/logger.ts';
+import type { Member, Registry } from '../../shared/registry/registry.ts';
+import type { Clock } from '../../shared/time/clock.ts';
+import type { SendNotice } from './operations/alerts/channels/notice.ts';
+import type { JobTrackerConfig } from './config.ts';
+import type { TestSizes } from './core/queue/owned-groups.ts';
+import type { QueueStore } from './store/queue-store.ts';
+import type { ProbeAddress } from './cluster/membership/probe-address.ts';
+import type { OwnershipEvents } from './core/ownership/ownership-ports.ts';
 
 /** Ports and settings of a tracker. */
 export interface TrackerPorts {

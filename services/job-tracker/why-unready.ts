@@ -1,7 +1,7 @@
-import type { Unready } from '../../shared/grpc/health.js';
-import { isGood } from '../../shared/registry/registry.js';
-import type { TrackerDeps } from './wire-tracker.js';
-import { addressFaultOf } from './operations/status/nodes/tracker-health.js';
+import type { Unready } from '../../shared/grpc/health.ts';
+import { isGood } from '../../shared/registry/registry.ts';
+import type { TrackerDeps } from './wire-tracker.ts';
+import { addressFaultOf } from './operations/status/nodes/tracker-health.ts';
 
 type Deps = Pick<TrackerDeps, 'member' | 'membership' | 'registry' | 'view' | 'ownership' | 'disk'>;
 

@@ -1,17 +1,17 @@
-import { type Access, wireAccess } from './access/wire.js';
-import { type Cluster, wireCluster } from './cluster/wire.js';
-import { OwnedGroups } from './core/queue/owned-groups.js';
-import { StoreClock } from './core/queue/store-clock.js';
-import { type Core, wireCore } from './core/wire.js';
-import { type DefinitionParts, wireDefinitions } from './features/definitions/wire.js';
-import { FailureHandlers } from './features/failure-handlers/failure-handlers.js';
-import { PastReruns } from './features/reruns/past-reruns.js';
-import { type Schedules, wireSchedules } from './features/schedules/wire.js';
-import { type Shards, wireShards } from './features/shards/wire.js';
-import { SignalRelay } from './features/waiting/signal-relay.js';
-import { RunCounter } from './operations/statistics/run-counter.js';
-import { type Operations, wireOperations } from './operations/wire.js';
-import type { TrackerLife, TrackerPorts } from './tracker-ports.js';
+import { type Access, wireAccess } from './access/wire.ts';
+import { type Cluster, wireCluster } from './cluster/wire.ts';
+import { OwnedGroups } from './core/queue/owned-groups.ts';
+import { StoreClock } from './core/queue/store-clock.ts';
+import { type Core, wireCore } from './core/wire.ts';
+import { type DefinitionParts, wireDefinitions } from './features/definitions/wire.ts';
+import { FailureHandlers } from './features/failure-handlers/failure-handlers.ts';
+import { PastReruns } from './features/reruns/past-reruns.ts';
+import { type Schedules, wireSchedules } from './features/schedules/wire.ts';
+import { type Shards, wireShards } from './features/shards/wire.ts';
+import { SignalRelay } from './features/waiting/signal-relay.ts';
+import { RunCounter } from './operations/statistics/run-counter.ts';
+import { type Operations, wireOperations } from './operations/wire.ts';
+import type { TrackerLife, TrackerPorts } from './tracker-ports.ts';
 
 /** The features that have only one component with state. */
 interface SingleParts {

@@ -2,11 +2,11 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { Client } from '@grpc/grpc-js';
-import { openClient } from '../../shared/grpc/channel.js';
-import type { RequestOf } from '../../shared/grpc/methods.js';
-import { answerOf, startCall } from '../../shared/grpc/unary-call.js';
-import type { Started } from '../../shared/started.js';
-import { systemClock } from '../../shared/time/clock.js';
+import { openClient } from '../../shared/grpc/channel.ts';
+import type { RequestOf } from '../../shared/grpc/methods.ts';
+import { answerOf, startCall } from '../../shared/grpc/unary-call.ts';
+import type { Started } from '../../shared/started.ts';
+import { systemClock } from '../../shared/time/clock.ts';
 
 const callTimeoutMs = 60_000;
 const name = 'CatalogService/PutCatalogEntry';

@@ -1,17 +1,17 @@
 import { existsSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { LtsError } from '../../shared/errors/lts-error.js';
-import type { Logger } from '../../shared/log/logger.js';
-import { Started } from '../../shared/started.js';
-import { systemClock, type Timer } from '../../shared/time/clock.js';
-import { JobClient } from '../job-client/index.js';
-import { type RunningStandalone, startStandalone } from '../standalone/app.js';
-import type { StandaloneConfig } from '../standalone/config.js';
-import { TaskTracker } from '../task-tracker/index.js';
-import { playHistory } from './history.js';
-import { jobsOfMinute, minuteMs } from './orders.js';
-import { liveWorkers, newRelease, runnersOf } from './workers.js';
-import { startAlerts } from './alerts.js';
+import { LtsError } from '../../shared/errors/lts-error.ts';
+import type { Logger } from '../../shared/log/logger.ts';
+import { Started } from '../../shared/started.ts';
+import { systemClock, type Timer } from '../../shared/time/clock.ts';
+import { JobClient } from '../job-client/index.ts';
+import { type RunningStandalone, startStandalone } from '../standalone/app.ts';
+import type { StandaloneConfig } from '../standalone/config.ts';
+import { TaskTracker } from '../task-tracker/index.ts';
+import { playHistory } from './history.ts';
+import { jobsOfMinute, minuteMs } from './orders.ts';
+import { liveWorkers, newRelease, runnersOf } from './workers.ts';
+import { startAlerts } from './alerts.ts';
 
 /** Longest step of a runner in real time, so that one sees at once what a click does. */
 const maxLiveStepMs = 300;

@@ -1,5 +1,5 @@
-import type { Calendar } from '../../shared/grpc/generated/lts/v1/Calendar.js';
-import type { JobInput } from '../job-client/index.js';
+import type { Calendar } from '../../shared/grpc/generated/lts/v1/Calendar.ts';
+import type { JobInput } from '../job-client/index.ts';
 
 type Workflow = NonNullable<JobInput['workflow']>;
 

@@ -1,9 +1,9 @@
-import { TestClock } from '../../shared/time/test-clock.js';
-import { type PlayedScheduler, startTestScheduler } from '../embedded/app.js';
-import { TaskTracker } from '../task-tracker/index.js';
-import { jobsByHand, schedules, supplierKey, workingDays } from './definitions.js';
-import { hourMs, jobsOfMinute, jobsOfOrder, jobsOfQuarter, minuteMs } from './orders.js';
-import { billingWorker, liveWorkers, newRelease, oldRelease, runnersOf, type ShopWorker } from './workers.js';
+import { TestClock } from '../../shared/time/test-clock.ts';
+import { type PlayedScheduler, startTestScheduler } from '../embedded/app.ts';
+import { TaskTracker } from '../task-tracker/index.ts';
+import { jobsByHand, schedules, supplierKey, workingDays } from './definitions.ts';
+import { hourMs, jobsOfMinute, jobsOfOrder, jobsOfQuarter, minuteMs } from './orders.ts';
+import { billingWorker, liveWorkers, newRelease, oldRelease, runnersOf, type ShopWorker } from './workers.ts';
 
 const quarterMs = 15 * minuteMs;
 const moving = { whileRunning: true };

@@ -1,4 +1,4 @@
-import type { JobInput } from '../job-client/index.js';
+import type { JobInput } from '../job-client/index.ts';
 
 export const minuteMs = 60_000;
 export const hourMs = 60 * minuteMs;

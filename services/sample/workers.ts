@@ -1,6 +1,6 @@
-import { DoNotRetry, type Runner, type RunnerContext } from '../task-tracker/index.js';
-import { systemClock } from '../../shared/time/clock.js';
-import { hourMs, minuteMs, scattered } from './orders.js';
+import { DoNotRetry, type Runner, type RunnerContext } from '../task-tracker/index.ts';
+import { systemClock } from '../../shared/time/clock.ts';
+import { hourMs, minuteMs, scattered } from './orders.ts';
 
 /** The new release, which only the group shop has got, breaks credit notes. */
 export const [oldRelease, newRelease] = ['2.3.1', '2.4.0'];

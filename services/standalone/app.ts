@@ -1,26 +1,26 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { serverName } from '../../shared/access/access.js';
-import { accessFiles } from '../../shared/access/access-folder.js';
-import { parseAddress } from '../../shared/config/address.js';
-import { LtsError, messageOf, toLtsError } from '../../shared/errors/lts-error.js';
-import type { Logger } from '../../shared/log/logger.js';
-import { type RunningConsole, startConsole } from '../console/app.js';
-import { consoleSettings } from '../console/config.js';
-import { type RunningJobClient, startJobClient } from '../job-client/app.js';
-import { jobClientSettings } from '../job-client/config.js';
-import { openRelay, type RunningRelay } from '../job-client/relay/app.js';
-import { type JobTrackerDeps, type RunningJobTracker, startJobTracker } from '../job-tracker/app.js';
-import { jobTrackerSettings } from '../job-tracker/config.js';
-import { startAgent, startTaskTracker } from '../task-tracker/app.js';
-import { agentSettings, taskTrackerSettings } from '../task-tracker/config.js';
-import { settingsFor, type StandaloneConfig } from './config.js';
-import { sampleRunners } from './sample-runners.js';
-import { joinMetrics } from '../../shared/metrics/scrape.js';
-import { packageRoot } from '../../shared/package-root.js';
-import { Started } from '../../shared/started.js';
-import { inNamespace } from '../../shared/namespace/names.js';
-import { shellWord } from '../../shared/text/shell-word.js';
+import { serverName } from '../../shared/access/access.ts';
+import { accessFiles } from '../../shared/access/access-folder.ts';
+import { parseAddress } from '../../shared/config/address.ts';
+import { LtsError, messageOf, toLtsError } from '../../shared/errors/lts-error.ts';
+import type { Logger } from '../../shared/log/logger.ts';
+import { type RunningConsole, startConsole } from '../console/app.ts';
+import { consoleSettings } from '../console/config.ts';
+import { type RunningJobClient, startJobClient } from '../job-client/app.ts';
+import { jobClientSettings } from '../job-client/config.ts';
+import { openRelay, type RunningRelay } from '../job-client/relay/app.ts';
+import { type JobTrackerDeps, type RunningJobTracker, startJobTracker } from '../job-tracker/app.ts';
+import { jobTrackerSettings } from '../job-tracker/config.ts';
+import { startAgent, startTaskTracker } from '../task-tracker/app.ts';
+import { agentSettings, taskTrackerSettings } from '../task-tracker/config.ts';
+import { settingsFor, type StandaloneConfig } from './config.ts';
+import { sampleRunners } from './sample-runners.ts';
+import { joinMetrics } from '../../shared/metrics/scrape.ts';
+import { packageRoot } from '../../shared/package-root.ts';
+import { Started } from '../../shared/started.ts';
+import { inNamespace } from '../../shared/namespace/names.ts';
+import { shellWord } from '../../shared/text/shell-word.ts';
 
 /** The whole suite, running in this process. */
 export interface RunningStandalone {

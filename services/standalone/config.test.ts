@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { loadSettings } from '../../shared/config/load-settings.js';
-import { jobClientSettings } from '../job-client/config.js';
-import { jobTrackerSettings } from '../job-tracker/config.js';
-import { taskTrackerSettings } from '../task-tracker/config.js';
-import { standaloneSettings } from './config.js';
+import { loadSettings } from '../../shared/config/load-settings.ts';
+import { jobClientSettings } from '../job-client/config.ts';
+import { jobTrackerSettings } from '../job-tracker/config.ts';
+import { taskTrackerSettings } from '../task-tracker/config.ts';
+import { standaloneSettings } from './config.ts';
 
 const start = (flags: Record<string, unknown>): unknown => loadSettings(standaloneSettings, { flags, env: {} });
 

@@ -1,26 +1,26 @@
-import { address, bool, int, listenAddress, name, orNone, path, size } from '../../shared/config/kinds.js';
-import { callerLimitSettings } from '../../shared/access/caller-limits.js';
+import { address, bool, int, listenAddress, name, orNone, path, size } from '../../shared/config/kinds.ts';
+import { callerLimitSettings } from '../../shared/access/caller-limits.ts';
 import {
   acceptPlainTextSetting,
   accessSetting,
   checkServerAccess,
   requireCertificateSetting,
-} from '../../shared/access/access-setting.js';
-import { requireInsecure } from '../../shared/config/require-insecure.js';
-import { checkOffer } from '../../shared/job/resources-setting.js';
-import { loadSettings } from '../../shared/config/load-settings.js';
+} from '../../shared/access/access-setting.ts';
+import { requireInsecure } from '../../shared/config/require-insecure.ts';
+import { checkOffer } from '../../shared/job/resources-setting.ts';
+import { loadSettings } from '../../shared/config/load-settings.ts';
 import {
   defineSettings,
   type SettingFields,
   type Settings,
   type SettingsOf,
   type ValuesOf,
-} from '../../shared/config/settings.js';
-import { consoleSettings } from '../console/config.js';
-import { jobClientSettings } from '../job-client/config.js';
-import { builtInRelaySettings, checkDatabaseUrl } from '../job-client/relay/config.js';
-import { checkStore, jobTrackerSettings } from '../job-tracker/config.js';
-import { agentSettings, taskTrackerSettings } from '../task-tracker/config.js';
+} from '../../shared/config/settings.ts';
+import { consoleSettings } from '../console/config.ts';
+import { jobClientSettings } from '../job-client/config.ts';
+import { builtInRelaySettings, checkDatabaseUrl } from '../job-client/relay/config.ts';
+import { checkStore, jobTrackerSettings } from '../job-tracker/config.ts';
+import { agentSettings, taskTrackerSettings } from '../task-tracker/config.ts';
 
 const tracker = jobTrackerSettings.fields;
 

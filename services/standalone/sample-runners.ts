@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
-import { DoNotRetry, RetryLater, type RunnerContext, type Runners } from '../task-tracker/index.js';
-import { systemClock } from '../../shared/time/clock.js';
-import { parseDuration } from '../../shared/time/duration.js';
+import { DoNotRetry, RetryLater, type RunnerContext, type Runners } from '../task-tracker/index.ts';
+import { systemClock } from '../../shared/time/clock.ts';
+import { parseDuration } from '../../shared/time/duration.ts';
 
 // Sample runners for trying the suite: lts job submit --group demo --type <one of these>.
 

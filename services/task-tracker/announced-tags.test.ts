@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { noSecrets, type Secrets } from '../../shared/secrets/secrets-file.js';
-import { announcedTags } from './announced-tags.js';
+import { noSecrets, type Secrets } from '../../shared/secrets/secrets-file.ts';
+import { announcedTags } from './announced-tags.ts';
 
 const secrets: Secrets = new Map([['pay', { targets: [], programs: [], read: () => 'value' }]]);
 const hundred = Array.from({ length: 100 }, (_, at) => `tag${at}`);

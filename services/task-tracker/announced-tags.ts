@@ -1,7 +1,7 @@
-import { LtsError } from '../../shared/errors/lts-error.js';
-import { capabilityTags } from '../../shared/job/job-tree.js';
-import { secretTag } from '../../shared/secrets/references.js';
-import type { Secrets } from '../../shared/secrets/secrets-file.js';
+import { LtsError } from '../../shared/errors/lts-error.ts';
+import { capabilityTags } from '../../shared/job/job-tree.ts';
+import { secretTag } from '../../shared/secrets/references.ts';
+import type { Secrets } from '../../shared/secrets/secrets-file.ts';
 
 /** Maximum number of tags that a JobTracker accepts from a worker. */
 export const maxTags = 100;

@@ -1,19 +1,19 @@
-import { LtsError } from '../../shared/errors/lts-error.js';
-import { requireOwnRole } from '../../shared/access/own-role.js';
-import { formatAddress } from '../../shared/config/address.js';
-import { resourcesFromList } from '../../shared/job/resources-setting.js';
-import type { Logger } from '../../shared/log/logger.js';
-import { inNamespace } from '../../shared/namespace/names.js';
-import { allowedBy } from './built-in/allow-settings.js';
-import type { AgentConfig, TaskTrackerConfig } from './config.js';
-import type { TaskTrackerOptions } from './options.js';
-import { onlyWorkflows } from './run/runner-table.js';
-import type { RunningCoordinator } from './start-coordinator.js';
-import { TaskTracker } from './task-tracker.js';
+import { LtsError } from '../../shared/errors/lts-error.ts';
+import { requireOwnRole } from '../../shared/access/own-role.ts';
+import { formatAddress } from '../../shared/config/address.ts';
+import { resourcesFromList } from '../../shared/job/resources-setting.ts';
+import type { Logger } from '../../shared/log/logger.ts';
+import { inNamespace } from '../../shared/namespace/names.ts';
+import { allowedBy } from './built-in/allow-settings.ts';
+import type { AgentConfig, TaskTrackerConfig } from './config.ts';
+import type { TaskTrackerOptions } from './options.ts';
+import { onlyWorkflows } from './run/runner-table.ts';
+import type { RunningCoordinator } from './start-coordinator.ts';
+import { TaskTracker } from './task-tracker.ts';
 
-export { NotStarted } from './run/outcome.js';
-export { startHooks } from './run/hooks.js';
-export { type EndedAttempt, runOnce, type RunOnceOptions } from './run-once.js';
+export { NotStarted } from './run/outcome.ts';
+export { startHooks } from './run/hooks.ts';
+export { type EndedAttempt, runOnce, type RunOnceOptions } from './run-once.ts';
 
 /** A running worker service. */
 export interface RunningTaskTracker {
@@ -100,7 +100,7 @@ export async function startAgent(
   const { group, cut: cutTypes } = config;
   const own = group && (await startTaskTracker({ ...config, group, runners: onlyWorkflows, cutTypes }, deps));
   if (own && config.coordinate === 'none') return own;
-  const shared = await (await import('./start-coordinator.js')).startCoordinator(config, deps.log);
+  const shared = await (await import('./start-coordinator.ts')).startCoordinator(config, deps.log);
   if (!own) return shared;
   const drain = async (): Promise<void> => {
     await Promise.all([own.drain(), shared.drain()]);

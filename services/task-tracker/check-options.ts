@@ -1,13 +1,13 @@
-import { parseAddress } from '../../shared/config/address.js';
-import { unknownOptions } from '../../shared/config/unknown-options.js';
-import { LtsError, messageOf } from '../../shared/errors/lts-error.js';
-import { resourcesCheck } from '../../shared/job/resources.js';
-import { logLinesLimits } from '../../shared/log/run-log-limit.js';
-import { tracingProblems } from '../../shared/trace/open-telemetry.js';
-import { inNamespace, namespaceProblems } from '../../shared/namespace/names.js';
-import { maxTags } from './announced-tags.js';
-import type { Allowed } from './built-in/allowed.js';
-import type { TaskTrackerOptions } from './options.js';
+import { parseAddress } from '../../shared/config/address.ts';
+import { unknownOptions } from '../../shared/config/unknown-options.ts';
+import { LtsError, messageOf } from '../../shared/errors/lts-error.ts';
+import { resourcesCheck } from '../../shared/job/resources.ts';
+import { logLinesLimits } from '../../shared/log/run-log-limit.ts';
+import { tracingProblems } from '../../shared/trace/open-telemetry.ts';
+import { inNamespace, namespaceProblems } from '../../shared/namespace/names.ts';
+import { maxTags } from './announced-tags.ts';
+import type { Allowed } from './built-in/allowed.ts';
+import type { TaskTrackerOptions } from './options.ts';
 
 type Defaulted =
   | 'trackers'

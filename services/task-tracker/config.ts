@@ -3,8 +3,8 @@ import {
   checkZookeeper,
   zookeeperLoginSetting,
   zookeeperTlsSetting,
-} from '../../shared/access/access-setting.js';
-import { logLinesLimits } from '../../shared/log/run-log-limit.js';
+} from '../../shared/access/access-setting.ts';
+import { logLinesLimits } from '../../shared/log/run-log-limit.ts';
 import {
   address,
   bool,
@@ -17,11 +17,11 @@ import {
   path,
   size,
   text,
-} from '../../shared/config/kinds.js';
-import { allowSettings } from './built-in/allow-settings.js';
-import { defineSettings, type SettingsOf } from '../../shared/config/settings.js';
-import { checkOffer, resourceList } from '../../shared/job/resources-setting.js';
-import { namespaceSetting } from '../../shared/namespace/setting.js';
+} from '../../shared/config/kinds.ts';
+import { allowSettings } from './built-in/allow-settings.ts';
+import { defineSettings, type SettingsOf } from '../../shared/config/settings.ts';
+import { checkOffer, resourceList } from '../../shared/job/resources-setting.ts';
+import { namespaceSetting } from '../../shared/namespace/setting.ts';
 
 /** Settings of the TaskTracker. It serves no calls: it calls the trackers. */
 export const taskTrackerSettings = defineSettings(

@@ -1,13 +1,13 @@
 import { Client } from '@grpc/grpc-js';
-import type { ClusterWatcher } from '../../shared/discovery/cluster-watcher.js';
-import { fromGrpcError } from '../../shared/errors/grpc-status.js';
-import { openClient } from '../../shared/grpc/channel.js';
-import type { ResponseOf } from '../../shared/grpc/methods.js';
-import { answerOf, startCall } from '../../shared/grpc/unary-call.js';
-import { LogThrottle } from '../../shared/log/log-throttle.js';
-import type { Logger } from '../../shared/log/logger.js';
-import type { Clock, Timer } from '../../shared/time/clock.js';
-import type { TaskTracker } from './task-tracker.js';
+import type { ClusterWatcher } from '../../shared/discovery/cluster-watcher.ts';
+import { fromGrpcError } from '../../shared/errors/grpc-status.ts';
+import { openClient } from '../../shared/grpc/channel.ts';
+import type { ResponseOf } from '../../shared/grpc/methods.ts';
+import { answerOf, startCall } from '../../shared/grpc/unary-call.ts';
+import { LogThrottle } from '../../shared/log/log-throttle.ts';
+import type { Logger } from '../../shared/log/logger.ts';
+import type { Clock, Timer } from '../../shared/time/clock.ts';
+import type { TaskTracker } from './task-tracker.ts';
 
 export interface CoordinatedDeps {
   trackers: Pick<ClusterWatcher, 'live'>;

@@ -1,6 +1,6 @@
 /* The worker library: what `light-task-scheduler/worker` exports. */
-export { TaskTracker } from './task-tracker.js';
-export type { TaskTrackerOptions } from './options.js';
+export { TaskTracker } from './task-tracker.ts';
+export type { TaskTrackerOptions } from './options.ts';
 export {
   type BatchOptions,
   type EndedParts,
@@ -19,10 +19,10 @@ export {
   type Shard,
   type ShardAssignment,
   type Allocate,
-} from './run/runner.js';
-export { DoNotRetry, Outcome, Postpone, RetryLater, type RetryWhen } from './run/outcome.js';
-export { type AroundHook, type FailedTry, type Hooks, type StepErrorHook, withHooks } from './run/hooks.js';
-export { durable } from './durable/durable.js';
+} from './run/runner.ts';
+export { DoNotRetry, Outcome, Postpone, RetryLater, type RetryWhen } from './run/outcome.ts';
+export { type AroundHook, type FailedTry, type Hooks, type StepErrorHook, withHooks } from './run/hooks.ts';
+export { durable } from './durable/durable.ts';
 export {
   type AsJson,
   type DurableContext,
@@ -32,15 +32,15 @@ export {
   type StepContext,
   StepFailed,
   type StepOptions,
-} from './durable/types.js';
-export { stream } from './streams/stream.js';
-export type { Fetched, FetchRequest, StreamKey, StreamOptions } from './streams/stream-options.js';
-export type { CronStreamWindow, DailyStreamWindow, StreamWindow } from '../../shared/stream/windows.js';
-export type { AbortReason, UndeliveredResult } from './session/messages.js';
-export type { MasterListener, Mastership } from '../../shared/master/master-lease.js';
-export type { OpenTelemetryApi } from '../../shared/trace/open-telemetry.js';
-export type { TraceContext } from '../../shared/trace/trace-context.js';
-export { LtsError } from '../../shared/errors/lts-error.js';
-export { joinMetrics } from '../../shared/metrics/scrape.js';
-export { createLogger, type Logger } from '../../shared/log/logger.js';
-export type * from '../../shared/job/inferred-types.js';
+} from './durable/types.ts';
+export { stream } from './streams/stream.ts';
+export type { Fetched, FetchRequest, StreamKey, StreamOptions } from './streams/stream-options.ts';
+export type { CronStreamWindow, DailyStreamWindow, StreamWindow } from '../../shared/stream/windows.ts';
+export type { AbortReason, UndeliveredResult } from './session/messages.ts';
+export type { MasterListener, Mastership } from '../../shared/master/master-lease.ts';
+export type { OpenTelemetryApi } from '../../shared/trace/open-telemetry.ts';
+export type { TraceContext } from '../../shared/trace/trace-context.ts';
+export { LtsError } from '../../shared/errors/lts-error.ts';
+export { joinMetrics } from '../../shared/metrics/scrape.ts';
+export { createLogger, type Logger } from '../../shared/log/logger.ts';
+export type * from '../../shared/job/inferred-types.ts';

@@ -1,11 +1,11 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { z } from 'zod';
-import { checkJob } from '../../shared/job/check-job.js';
-import type { JobInput } from '../../shared/job/new-job.js';
-import { eventually } from '../../test/kit/eventually.js';
-import { taskOf } from '../../test/kit/fake-tracker-for-workers.js';
-import { cleanUp, fakeTracker, startWorker } from '../../test/kit/worker.js';
-import { jobType, type PayloadSchema } from './job-type.js';
+import { checkJob } from '../../shared/job/check-job.ts';
+import type { JobInput } from '../../shared/job/new-job.ts';
+import { eventually } from '../../test/kit/eventually.ts';
+import { taskOf } from '../../test/kit/fake-tracker-for-workers.ts';
+import { cleanUp, fakeTracker, startWorker } from '../../test/kit/worker.ts';
+import { jobType, type PayloadSchema } from './job-type.ts';
 
 afterEach(cleanUp);
 

@@ -1,29 +1,29 @@
 /* Typed jobs: what `light-task-scheduler/job-type` exports. It loads neither a client nor a worker. */
-import type { Failure, NewFailureHandler } from '../../shared/definitions/failure.js';
-import { LtsError, messageOf } from '../../shared/errors/lts-error.js';
-import { newId } from '../../shared/ids.js';
-import { checkJobFields } from '../../shared/job/check-job.js';
-import { isSchedule } from '../../shared/job/check-schedule.js';
-import { refuse, type Values } from '../../shared/job/field-checks.js';
-import { jobFieldNamed } from '../../shared/job/job-fields.js';
-import type { AsInput, NewStepJob, OrUndefined } from '../../shared/job/new-fields.js';
-import type { JobInput, NewJob } from '../../shared/job/new-job.js';
-import { withShorthands } from '../../shared/job/library/shorthands.js';
-import { generatedRemover, resultReader, type TypedJob } from '../../shared/job/library/typed-job.js';
-import { warnOnce } from '../../shared/log/process-warnings.js';
-import { plainJson } from '../../shared/text/plain-json.js';
-import { isTruncated, truncationOf } from '../../shared/text/truncated.js';
-import { delayOf, keepDelay } from '../../shared/time/relative-time.js';
-import type { JobContext } from './run/job-context.js';
-import type { Outcome } from './run/outcome.js';
-import type { JobPart, PartResult, Runner, RunnerContext } from './run/runner.js';
-import { asKey } from '../../shared/job/names/hashed-names.js';
-import { withGenerated } from './typed/generated-values.js';
-import { type Origin, originKey } from './typed/idle-runners.js';
-import { Checker, type PayloadSchema } from './typed/schema.js';
-import { type FailureOptions, failureRunner, payloadOf, storedResult } from './typed/typed-runner.js';
+import type { Failure, NewFailureHandler } from '../../shared/definitions/failure.ts';
+import { LtsError, messageOf } from '../../shared/errors/lts-error.ts';
+import { newId } from '../../shared/ids.ts';
+import { checkJobFields } from '../../shared/job/check-job.ts';
+import { isSchedule } from '../../shared/job/check-schedule.ts';
+import { refuse, type Values } from '../../shared/job/field-checks.ts';
+import { jobFieldNamed } from '../../shared/job/job-fields.ts';
+import type { AsInput, NewStepJob, OrUndefined } from '../../shared/job/new-fields.ts';
+import type { JobInput, NewJob } from '../../shared/job/new-job.ts';
+import { withShorthands } from '../../shared/job/library/shorthands.ts';
+import { generatedRemover, resultReader, type TypedJob } from '../../shared/job/library/typed-job.ts';
+import { warnOnce } from '../../shared/log/process-warnings.ts';
+import { plainJson } from '../../shared/text/plain-json.ts';
+import { isTruncated, truncationOf } from '../../shared/text/truncated.ts';
+import { delayOf, keepDelay } from '../../shared/time/relative-time.ts';
+import type { JobContext } from './run/job-context.ts';
+import type { Outcome } from './run/outcome.ts';
+import type { JobPart, PartResult, Runner, RunnerContext } from './run/runner.ts';
+import { asKey } from '../../shared/job/names/hashed-names.ts';
+import { withGenerated } from './typed/generated-values.ts';
+import { type Origin, originKey } from './typed/idle-runners.ts';
+import { Checker, type PayloadSchema } from './typed/schema.ts';
+import { type FailureOptions, failureRunner, payloadOf, storedResult } from './typed/typed-runner.ts';
 
-export type * from './inferred-types.js';
+export type * from './inferred-types.ts';
 export type { Failure, FailureOptions, NewFailureHandler, PayloadSchema, TypedJob };
 
 /** Fields that may be computed from the payload. */

@@ -1,5 +1,5 @@
-import { Scrape } from '../../shared/metrics/scrape.js';
-import type { Run } from './run/run.js';
+import { Scrape } from '../../shared/metrics/scrape.ts';
+import type { Run } from './run/run.ts';
 
 const outcomes = ['success', 'failed', 'later', 'exception'];
 

@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { cleanUp, folder, keepStreamThread } from '../../test/kit/worker.js';
-import { type Runners, TaskTracker, type TaskTrackerOptions } from './index.js';
+import { cleanUp, folder, keepStreamThread } from '../../test/kit/worker.ts';
+import { type Runners, TaskTracker, type TaskTrackerOptions } from './index.ts';
 
 beforeAll(keepStreamThread);
 afterEach(cleanUp);

@@ -1,7 +1,7 @@
-import type { LogOption } from '../../shared/log/logger.js';
-import type { OpenTelemetryApi } from '../../shared/trace/open-telemetry.js';
-import type { Allowed } from './built-in/allowed.js';
-import type { Runners } from './run/runner.js';
+import type { LogOption } from '../../shared/log/logger.ts';
+import type { OpenTelemetryApi } from '../../shared/trace/open-telemetry.ts';
+import type { Allowed } from './built-in/allowed.ts';
+import type { Runners } from './run/runner.ts';
 
 /** Options of a worker. */
 export interface TaskTrackerOptions {

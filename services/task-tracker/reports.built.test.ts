@@ -1,12 +1,12 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { openFailStore } from '../../shared/failstore/fail-store.js';
-import { newId } from '../../shared/ids.js';
-import { silentLogger } from '../../shared/log/logger.js';
-import { eventually } from '../../test/kit/eventually.js';
-import { type FakeTrackerForWorkers, taskOf } from '../../test/kit/fake-tracker-for-workers.js';
-import { cleanUp, fakeTracker, folder, gate, keepStreamThread, startWorker } from '../../test/kit/worker.js';
+import { openFailStore } from '../../shared/failstore/fail-store.ts';
+import { newId } from '../../shared/ids.ts';
+import { silentLogger } from '../../shared/log/logger.ts';
+import { eventually } from '../../test/kit/eventually.ts';
+import { type FakeTrackerForWorkers, taskOf } from '../../test/kit/fake-tracker-for-workers.ts';
+import { cleanUp, fakeTracker, folder, gate, keepStreamThread, startWorker } from '../../test/kit/worker.ts';
 
 beforeAll(keepStreamThread);
 afterEach(cleanUp);

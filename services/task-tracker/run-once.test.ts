@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
-import { jobType } from './job-type.js';
-import { runOnce } from './run-once.js';
-import { withHooks } from './run/hooks.js';
-import { DoNotRetry, Outcome, Postpone, RetryLater } from './run/outcome.js';
-import type { Runner } from './run/runner.js';
+import { jobType } from './job-type.ts';
+import { runOnce } from './run-once.ts';
+import { withHooks } from './run/hooks.ts';
+import { DoNotRetry, Outcome, Postpone, RetryLater } from './run/outcome.ts';
+import type { Runner } from './run/runner.ts';
 
 const job = { task_id: 't', node_group: 'g' };
 const at = new Date('2030-01-01T00:00:00Z');

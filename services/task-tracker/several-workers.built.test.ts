@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
-import { eventually } from '../../test/kit/eventually.js';
-import { type FakeTrackerForWorkers, taskOf } from '../../test/kit/fake-tracker-for-workers.js';
-import { cleanUp, fakeTracker, folder, startWorker } from '../../test/kit/worker.js';
-import { TaskTracker } from './index.js';
+import { eventually } from '../../test/kit/eventually.ts';
+import { type FakeTrackerForWorkers, taskOf } from '../../test/kit/fake-tracker-for-workers.ts';
+import { cleanUp, fakeTracker, folder, startWorker } from '../../test/kit/worker.ts';
+import { TaskTracker } from './index.ts';
 
 afterEach(cleanUp);
 

@@ -1,18 +1,18 @@
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
-import { GroupSet } from '../../shared/access/group-set.js';
-import { requireOwnRole } from '../../shared/access/own-role.js';
-import { formatAddress } from '../../shared/config/address.js';
-import { clockFor } from '../../shared/grpc/in-process.js';
-import { openHealthSocket } from '../../shared/health-socket/health-socket.js';
-import type { Logger } from '../../shared/log/logger.js';
-import { inNamespace } from '../../shared/namespace/names.js';
-import { reportToProbes } from '../../shared/probes/probe-reports.js';
-import type { AgentConfig } from './config.js';
-import { CoordinatedGroups } from './coordinated-groups.js';
-import { onlyWorkflows } from './run/runner-table.js';
-import { clusterWatchOf, loadZooKeeper } from './session/cluster-watch.js';
-import { TaskTracker } from './task-tracker.js';
+import { GroupSet } from '../../shared/access/group-set.ts';
+import { requireOwnRole } from '../../shared/access/own-role.ts';
+import { formatAddress } from '../../shared/config/address.ts';
+import { clockFor } from '../../shared/grpc/in-process.ts';
+import { openHealthSocket } from '../../shared/health-socket/health-socket.ts';
+import type { Logger } from '../../shared/log/logger.ts';
+import { inNamespace } from '../../shared/namespace/names.ts';
+import { reportToProbes } from '../../shared/probes/probe-reports.ts';
+import type { AgentConfig } from './config.ts';
+import { CoordinatedGroups } from './coordinated-groups.ts';
+import { onlyWorkflows } from './run/runner-table.ts';
+import { clusterWatchOf, loadZooKeeper } from './session/cluster-watch.ts';
+import { TaskTracker } from './task-tracker.ts';
 
 /** The running coordinator of the groups of `--coordinate`. */
 export interface RunningCoordinator {

@@ -1,9 +1,9 @@
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { silentLogger } from '../../shared/log/logger.js';
-import { eventually } from '../../test/kit/eventually.js';
-import { taskOf } from '../../test/kit/fake-tracker-for-workers.js';
-import { cleanUp, fakeTracker, gate, keepStreamThread, startWorker } from '../../test/kit/worker.js';
-import { DoNotRetry, Outcome, RetryLater, type RunnerContext, type Runners } from './index.js';
+import { silentLogger } from '../../shared/log/logger.ts';
+import { eventually } from '../../test/kit/eventually.ts';
+import { taskOf } from '../../test/kit/fake-tracker-for-workers.ts';
+import { cleanUp, fakeTracker, gate, keepStreamThread, startWorker } from '../../test/kit/worker.ts';
+import { DoNotRetry, Outcome, RetryLater, type RunnerContext, type Runners } from './index.ts';
 
 beforeAll(keepStreamThread);
 afterEach(cleanUp);

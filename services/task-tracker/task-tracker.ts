@@ -1,36 +1,36 @@
-import { checkCallerFolder } from '../../shared/access/access-folder.js';
-import { watchFolder } from '../../shared/access/access-warnings.js';
-import { LtsError } from '../../shared/errors/lts-error.js';
-import { accessFor, clockFor, isInProcess } from '../../shared/grpc/in-process.js';
-import { newId } from '../../shared/ids.js';
-import { type Logger, loggerOf } from '../../shared/log/logger.js';
-import { oneTimeEvent } from '../../shared/one-time-event.js';
-import { type MasterListener, type Mastership, notifyListeners } from '../../shared/master/master-lease.js';
+import { checkCallerFolder } from '../../shared/access/access-folder.ts';
+import { watchFolder } from '../../shared/access/access-warnings.ts';
+import { LtsError } from '../../shared/errors/lts-error.ts';
+import { accessFor, clockFor, isInProcess } from '../../shared/grpc/in-process.ts';
+import { newId } from '../../shared/ids.ts';
+import { type Logger, loggerOf } from '../../shared/log/logger.ts';
+import { oneTimeEvent } from '../../shared/one-time-event.ts';
+import { type MasterListener, type Mastership, notifyListeners } from '../../shared/master/master-lease.ts';
 import { isBundled } from '../../shared/on-demand.cjs';
-import { version } from '../../shared/version.js';
-import { noSecrets, readSecrets } from '../../shared/secrets/secrets-file.js';
-import { type Clock, systemClock, type Timer } from '../../shared/time/clock.js';
-import { withDeadline } from '../../shared/time/deadline.js';
-import { Tracer } from '../../shared/trace/open-telemetry.js';
-import { announcedTags } from './announced-tags.js';
-import { OwnerCalls } from './parts/owner-calls.js';
-import { readConnections } from '../../shared/calls/connections.js';
-import { ReportBuffer } from './report/report-buffer.js';
-import { loadRunners, loadTracing, runnersUrl } from './run/load-runners.js';
-import { startHooks } from './run/hooks.js';
-import { RunnerPool } from './run/runner-pool.js';
-import { makeRunnerTable, onThisThread, withCuts } from './run/runner-table.js';
-import type { Runners } from './run/runner.js';
-import { ThreadRunners } from './run/thread-runners.js';
-import { type CheckedOptions, checkOptions } from './check-options.js';
-import { WorkerMetrics } from './metrics.js';
-import type { TaskTrackerOptions } from './options.js';
-import type { ThreadSettings, ToMain, UndeliveredResult } from './session/messages.js';
-import { directLogOf } from './session/port-logger.js';
-import { type StreamListener, type StreamSide, StreamThread } from './session/stream-thread.js';
-import { TaskClaims } from './session/task-claims.js';
-import { IdleRunners } from './typed/idle-runners.js';
-import type { Run } from './run/run.js';
+import { version } from '../../shared/version.ts';
+import { noSecrets, readSecrets } from '../../shared/secrets/secrets-file.ts';
+import { type Clock, systemClock, type Timer } from '../../shared/time/clock.ts';
+import { withDeadline } from '../../shared/time/deadline.ts';
+import { Tracer } from '../../shared/trace/open-telemetry.ts';
+import { announcedTags } from './announced-tags.ts';
+import { OwnerCalls } from './parts/owner-calls.ts';
+import { readConnections } from '../../shared/calls/connections.ts';
+import { ReportBuffer } from './report/report-buffer.ts';
+import { loadRunners, loadTracing, runnersUrl } from './run/load-runners.ts';
+import { startHooks } from './run/hooks.ts';
+import { RunnerPool } from './run/runner-pool.ts';
+import { makeRunnerTable, onThisThread, withCuts } from './run/runner-table.ts';
+import type { Runners } from './run/runner.ts';
+import { ThreadRunners } from './run/thread-runners.ts';
+import { type CheckedOptions, checkOptions } from './check-options.ts';
+import { WorkerMetrics } from './metrics.ts';
+import type { TaskTrackerOptions } from './options.ts';
+import type { ThreadSettings, ToMain, UndeliveredResult } from './session/messages.ts';
+import { directLogOf } from './session/port-logger.ts';
+import { type StreamListener, type StreamSide, StreamThread } from './session/stream-thread.ts';
+import { TaskClaims } from './session/task-claims.ts';
+import { IdleRunners } from './typed/idle-runners.ts';
+import type { Run } from './run/run.ts';
 
 /** Time of a shutdown beyond `graceMs` and `deliverMs`. With it, the sum stays below the 60 s of the deploy files. */
 const shutdownReserveMs = 9_000;
@@ -173,7 +173,7 @@ export class TaskTracker {
       url && !clock.test ? new ThreadRunners({ ...shared, url, onStopError: this.#onStopError }) : undefined;
     const routes = connections === undefined ? [] : readConnections(connections);
     const allowsAny = Object.values({ ...allow }).some((list) => list?.length);
-    const { builtInRunners } = allowsAny ? await import('./built-in/built-in-runners.js') : {};
+    const { builtInRunners } = allowsAny ? await import('./built-in/built-in-runners.ts') : {};
     const builtIn = builtInRunners?.(allow, { ...settings, secrets, connections: routes, clock: systemClock }) ?? {};
     const inThread = clock.test ? onThisThread : threads?.perform.bind(threads);
     const table = makeRunnerTable(runners, inThread, builtIn);
@@ -223,8 +223,8 @@ export class TaskTracker {
     const { streamThread, trackers, zookeeper } = this.#options;
     if (!streamThread || trackers.some(isInProcess) || accessFor(trackers) !== undefined)
       return async () => {
-        const { InlineStream } = await import('./session/inline-stream.js');
-        if (zookeeper !== undefined) await (await import('./session/cluster-watch.js')).loadZooKeeper();
+        const { InlineStream } = await import('./session/inline-stream.ts');
+        if (zookeeper !== undefined) await (await import('./session/cluster-watch.ts')).loadZooKeeper();
         return (settings, listener) => new InlineStream(settings, this.#clock, listener);
       };
     if (isBundled)

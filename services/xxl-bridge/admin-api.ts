@@ -1,12 +1,12 @@
 import type { IncomingMessage, RequestListener } from 'node:http';
-import { messageOf } from '../../shared/errors/lts-error.js';
-import { quoted } from '../../shared/errors/quoted.js';
-import { LogThrottle } from '../../shared/log/log-throttle.js';
-import type { Logger } from '../../shared/log/logger.js';
-import type { Clock } from '../../shared/time/clock.js';
-import type { Callbacks } from './callbacks.js';
-import { type Executors, ServedElsewhere } from './executors.js';
-import { libraryOfRequest } from './libraries.js';
+import { messageOf } from '../../shared/errors/lts-error.ts';
+import { quoted } from '../../shared/errors/quoted.ts';
+import { LogThrottle } from '../../shared/log/log-throttle.ts';
+import type { Logger } from '../../shared/log/logger.ts';
+import type { Clock } from '../../shared/time/clock.ts';
+import type { Callbacks } from './callbacks.ts';
+import { type Executors, ServedElsewhere } from './executors.ts';
+import { libraryOfRequest } from './libraries.ts';
 import {
   appHeader,
   callbacksSchema,
@@ -16,8 +16,8 @@ import {
   registrationSchema,
   successCode,
   tokenHeader,
-} from './protocol.js';
-import type { Tokens } from './tokens.js';
+} from './protocol.ts';
+import type { Tokens } from './tokens.ts';
 
 const maxRegistrationBytes = 16 * 1024;
 /** Maximum size of a batch of callbacks. After an outage, an executor sends many at once. */

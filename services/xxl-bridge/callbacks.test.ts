@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { VirtualClock } from '../../test/kit/virtual-clock.js';
-import { Callbacks } from './callbacks.js';
-import type { Callback } from './protocol.js';
+import { VirtualClock } from '../../test/kit/virtual-clock.ts';
+import { Callbacks } from './callbacks.ts';
+import type { Callback } from './protocol.ts';
 
 const batchOf = (...ids: number[]): Callback[] => ids.map((logId) => ({ logId, code: 200, message: '' }));
 const anyApp = (): boolean => true;

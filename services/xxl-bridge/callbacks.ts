@@ -1,6 +1,6 @@
-import { lruCache } from '../../shared/lru-cache.js';
-import type { Clock } from '../../shared/time/clock.js';
-import type { Callback } from './protocol.js';
+import { lruCache } from '../../shared/lru-cache.ts';
+import type { Clock } from '../../shared/time/clock.ts';
+import type { Callback } from './protocol.ts';
 
 /** Time for which a callback of an unknown run is refused, so that the executor offers it to its other bridges. */
 const refuseUnknownMs = 600_000;

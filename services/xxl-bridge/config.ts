@@ -1,8 +1,8 @@
-import { checkZookeeper } from '../../shared/access/access-setting.js';
-import { bool, duration, list, listenAddress, name, path, text } from '../../shared/config/kinds.js';
-import { defineSettings, type SettingsOf } from '../../shared/config/settings.js';
-import { LtsError } from '../../shared/errors/lts-error.js';
-import { taskTrackerSettings } from '../task-tracker/config.js';
+import { checkZookeeper } from '../../shared/access/access-setting.ts';
+import { bool, duration, list, listenAddress, name, path, text } from '../../shared/config/kinds.ts';
+import { defineSettings, type SettingsOf } from '../../shared/config/settings.ts';
+import { LtsError } from '../../shared/errors/lts-error.ts';
+import { taskTrackerSettings } from '../task-tracker/config.ts';
 
 const worker = taskTrackerSettings.fields;
 

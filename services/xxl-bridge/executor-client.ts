@@ -1,13 +1,13 @@
 import type { Socket } from 'node:net';
-import { CallFailed } from '../../shared/calls/call-failed.js';
-import { sendRequest } from '../../shared/calls/http-request.js';
-import { startTls } from '../../shared/calls/network.js';
-import type { Routes } from '../../shared/calls/routes.js';
-import { destinationOf } from '../../shared/calls/targets.js';
-import { messageOf } from '../../shared/errors/lts-error.js';
-import type { Clock } from '../../shared/time/clock.js';
-import { type Library, libraryOfReply } from './libraries.js';
-import { appHeader, parseJson, readBody, type Reply, replySchema, tokenHeader } from './protocol.js';
+import { CallFailed } from '../../shared/calls/call-failed.ts';
+import { sendRequest } from '../../shared/calls/http-request.ts';
+import { startTls } from '../../shared/calls/network.ts';
+import type { Routes } from '../../shared/calls/routes.ts';
+import { destinationOf } from '../../shared/calls/targets.ts';
+import { messageOf } from '../../shared/errors/lts-error.ts';
+import type { Clock } from '../../shared/time/clock.ts';
+import { type Library, libraryOfReply } from './libraries.ts';
+import { appHeader, parseJson, readBody, type Reply, replySchema, tokenHeader } from './protocol.ts';
 
 const callTimeoutMs = 10_000;
 /** Maximum size of a reply. Only the log of a run comes near it. */

@@ -1,20 +1,20 @@
-import { messageOf } from '../../shared/errors/lts-error.js';
-import type { Logger } from '../../shared/log/logger.js';
-import type { Clock, Timer } from '../../shared/time/clock.js';
-import { every } from '../../shared/time/every.js';
+import { messageOf } from '../../shared/errors/lts-error.ts';
+import type { Logger } from '../../shared/log/logger.ts';
+import type { Clock, Timer } from '../../shared/time/clock.ts';
+import { every } from '../../shared/time/every.ts';
 import {
   Outcome,
   RunAborted,
   type RunnerContext,
   TaskTracker,
   type TaskTrackerOptions,
-} from '../task-tracker/index.js';
-import type { Callbacks } from './callbacks.js';
-import { type ExecutorClient, NoSuchPath } from './executor-client.js';
-import type { JobIds } from './job-ids.js';
-import type { OpenHandlers } from './open-handlers.js';
-import { RemoteRun } from './remote-run.js';
-import { workOf } from './work.js';
+} from '../task-tracker/index.ts';
+import type { Callbacks } from './callbacks.ts';
+import { type ExecutorClient, NoSuchPath } from './executor-client.ts';
+import type { JobIds } from './job-ids.ts';
+import type { OpenHandlers } from './open-handlers.ts';
+import { RemoteRun } from './remote-run.ts';
+import { workOf } from './work.ts';
 
 const beatIntervalMs = 10_000;
 /** Time without a registration after which an executor has left. Executors register every 30 s. */

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { JobIds, ownIdOf } from './job-ids.js';
+import { JobIds, ownIdOf } from './job-ids.ts';
 
 it('gives a job its own id, if that is an int32', () => {
   const own = (text: string): number | undefined => ownIdOf({ 'xxl.job_id': text });

@@ -1,9 +1,9 @@
-import { messageOf } from '../../shared/errors/lts-error.js';
-import type { Clock, Timer } from '../../shared/time/clock.js';
-import type { RunnerLog } from '../task-tracker/index.js';
-import { type ExecutorClient, NoSuchPath, ReplyTooLarge } from './executor-client.js';
-import { logPageSchema } from './protocol.js';
-import { linesOf } from './work.js';
+import { messageOf } from '../../shared/errors/lts-error.ts';
+import type { Clock, Timer } from '../../shared/time/clock.ts';
+import type { RunnerLog } from '../task-tracker/index.ts';
+import { type ExecutorClient, NoSuchPath, ReplyTooLarge } from './executor-client.ts';
+import { logPageSchema } from './protocol.ts';
+import { linesOf } from './work.ts';
 
 /** Pauses before further reads of a log that lags behind its callback. */
 const lagPausesMs = [25, 100, 400, 1_500];

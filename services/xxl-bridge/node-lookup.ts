@@ -1,10 +1,10 @@
 import type { Client } from '@grpc/grpc-js';
-import type { ClusterWatcher } from '../../shared/discovery/cluster-watcher.js';
-import { openClient } from '../../shared/grpc/channel.js';
-import { contract } from '../../shared/grpc/contract.js';
-import type { ResponseOf } from '../../shared/grpc/methods.js';
-import { answerOf, startCall } from '../../shared/grpc/unary-call.js';
-import type { Clock } from '../../shared/time/clock.js';
+import type { ClusterWatcher } from '../../shared/discovery/cluster-watcher.ts';
+import { openClient } from '../../shared/grpc/channel.ts';
+import { contract } from '../../shared/grpc/contract.ts';
+import type { ResponseOf } from '../../shared/grpc/methods.ts';
+import { answerOf, startCall } from '../../shared/grpc/unary-call.ts';
+import type { Clock } from '../../shared/time/clock.ts';
 
 /** Time for a lookup. An executor waits 3 s for the answer to its registration. */
 const lookupTimeoutMs = 1_500;

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Clock } from '../../shared/time/clock.js';
-import type { Callbacks } from './callbacks.js';
-import type { Endpoint } from './executor-client.js';
+import type { Clock } from '../../shared/time/clock.ts';
+import type { Callbacks } from './callbacks.ts';
+import type { Endpoint } from './executor-client.ts';
 
 /** The record of one handler of one executor. */
 export interface HandlerRecord {

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
-import { CallFailed } from '../../shared/calls/call-failed.js';
-import { messageOf } from '../../shared/errors/lts-error.js';
-import { VirtualClock } from '../../test/kit/virtual-clock.js';
-import { Callbacks } from './callbacks.js';
-import { NoSuchPath, NotSent, Unreachable } from './executor-client.js';
-import { JobIds } from './job-ids.js';
-import type { Reply } from './protocol.js';
-import { RemoteRun } from './remote-run.js';
+import { CallFailed } from '../../shared/calls/call-failed.ts';
+import { messageOf } from '../../shared/errors/lts-error.ts';
+import { VirtualClock } from '../../test/kit/virtual-clock.ts';
+import { Callbacks } from './callbacks.ts';
+import { NoSuchPath, NotSent, Unreachable } from './executor-client.ts';
+import { JobIds } from './job-ids.ts';
+import type { Reply } from './protocol.ts';
+import { RemoteRun } from './remote-run.ts';
 
 const ok: Reply = { isOk: true, message: '', content: undefined };
 const work = { executorHandler: 'bill', executorParams: '', glueType: 'BEAN', glueSource: '', glueUpdatetime: 0 };

@@ -1,15 +1,15 @@
-import { CallFailed } from '../../shared/calls/call-failed.js';
-import { messageOf } from '../../shared/errors/lts-error.js';
-import type { Clock } from '../../shared/time/clock.js';
-import { NotStarted } from '../task-tracker/app.js';
-import { Postpone, type RunnerContext } from '../task-tracker/index.js';
-import type { Callbacks } from './callbacks.js';
-import { type ExecutorClient, NoSuchPath, NotSent, Unreachable } from './executor-client.js';
-import { handlerIdOf, type JobIds, ownIdOf, type Turn } from './job-ids.js';
-import { LogCopy } from './log-copy.js';
-import type { HandlerRecord } from './open-handlers.js';
-import { type Callback, successCode, type Work } from './protocol.js';
-import { failureText } from './work.js';
+import { CallFailed } from '../../shared/calls/call-failed.ts';
+import { messageOf } from '../../shared/errors/lts-error.ts';
+import type { Clock } from '../../shared/time/clock.ts';
+import { NotStarted } from '../task-tracker/app.ts';
+import { Postpone, type RunnerContext } from '../task-tracker/index.ts';
+import type { Callbacks } from './callbacks.ts';
+import { type ExecutorClient, NoSuchPath, NotSent, Unreachable } from './executor-client.ts';
+import { handlerIdOf, type JobIds, ownIdOf, type Turn } from './job-ids.ts';
+import { LogCopy } from './log-copy.ts';
+import type { HandlerRecord } from './open-handlers.ts';
+import { type Callback, successCode, type Work } from './protocol.ts';
+import { failureText } from './work.ts';
 
 const minPollMs = 2_000;
 const maxPollMs = 10_000;

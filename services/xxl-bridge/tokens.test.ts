@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Tokens } from './tokens.js';
+import { Tokens } from './tokens.ts';
 
 it('gives an app its own token instead of the common one', () => {
   const tokens = new Tokens('common==\r\n\r\nshop\tsecret\n');

@@ -1,6 +1,6 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
-import { readRegularFile } from '../../shared/config/config-file.js';
-import { LtsError, messageOf } from '../../shared/errors/lts-error.js';
+import { readRegularFile } from '../../shared/config/config-file.ts';
+import { LtsError, messageOf } from '../../shared/errors/lts-error.ts';
 
 const anyApp = '';
 const lineForm = /^(?:([\w.:-]{1,64})[ \t]+)?([!-~]{1,1024})$/;

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import { DoNotRetry, type RunnerContext, type RunnerJob } from '../task-tracker/index.js';
-import { parseJson, type Work } from './protocol.js';
+import { DoNotRetry, type RunnerContext, type RunnerJob } from '../task-tracker/index.ts';
+import { parseJson, type Work } from './protocol.ts';
 
 /** Type of jobs whose payload has their source code. */
 const glueType = 'xxl.glue';

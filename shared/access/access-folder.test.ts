@@ -2,8 +2,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { checkCallerFolder, checkCertificate } from './access-folder.js';
-import { type Certificate, makeAuthority, makeServerCertificate } from './authority.js';
+import { checkCallerFolder, checkCertificate } from './access-folder.ts';
+import { type Certificate, makeAuthority, makeServerCertificate } from './authority.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lts-folder-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -2,7 +2,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createSecureContext } from 'node:tls';
-import { LtsError, messageOf } from '../errors/lts-error.js';
+import { LtsError, messageOf } from '../errors/lts-error.ts';
 
 /** The files of an access folder. Kubernetes gives certificates the same names in its secrets. */
 export const accessFiles = {

@@ -1,6 +1,6 @@
-import { bool, path } from '../config/kinds.js';
-import { LtsError } from '../errors/lts-error.js';
-import type { Member } from '../registry/registry.js';
+import { bool, path } from '../config/kinds.ts';
+import { LtsError } from '../errors/lts-error.ts';
+import type { Member } from '../registry/registry.ts';
 
 /** The setting that every service and command has. An empty variable is refused: it must not mean plain text. */
 export const accessSetting = {

@@ -1,10 +1,10 @@
 import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { messageOf } from '../errors/lts-error.js';
-import type { Logger } from '../log/logger.js';
-import type { Clock, Timer } from '../time/clock.js';
-import { every } from '../time/every.js';
+import { messageOf } from '../errors/lts-error.ts';
+import type { Logger } from '../log/logger.ts';
+import type { Clock, Timer } from '../time/clock.ts';
+import { every } from '../time/every.ts';
 import {
   accessFiles,
   checkAuthorities,
@@ -14,9 +14,9 @@ import {
   type Identity,
   pemBlocks,
   readToken,
-} from './access-folder.js';
-import { timeIn, unverifiedClaims } from './tokens/claims.js';
-import { reloadIntervalMs } from './last-good.js';
+} from './access-folder.ts';
+import { timeIn, unverifiedClaims } from './tokens/claims.ts';
+import { reloadIntervalMs } from './last-good.ts';
 
 /** A fault of certificates, tokens or keys that an administrator should fix. */
 export interface AccessWarning {

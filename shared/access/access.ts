@@ -1,8 +1,8 @@
 import { type ChannelCredentials, credentials, experimental, Metadata } from '@grpc/grpc-js';
-import { systemClock } from '../time/clock.js';
-import { checkAuthorities, checkCertificate, hasCertificate, type Identity } from './access-folder.js';
-import { certificateFiles } from './certificate-files.js';
-import { OwnToken } from './tokens/own-token.js';
+import { systemClock } from '../time/clock.ts';
+import { checkAuthorities, checkCertificate, hasCertificate, type Identity } from './access-folder.ts';
+import { certificateFiles } from './certificate-files.ts';
+import { OwnToken } from './tokens/own-token.ts';
 
 /**
  * Name that the certificates of all servers of a cluster have. Clients check it, not the host, so a server can move.

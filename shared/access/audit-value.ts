@@ -1,5 +1,5 @@
-import { isEmptyValue } from '../grpc/empty-value.js';
-import { mapFields } from '../job/given-fields.js';
+import { isEmptyValue } from '../grpc/empty-value.ts';
+import { mapFields } from '../job/given-fields.ts';
 
 /** Maximum length of a value in the audit. */
 export const maxAuditValueCharacters = 16_000;

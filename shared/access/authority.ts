@@ -3,11 +3,11 @@ import { isIP } from 'node:net';
 // The library of certificates needs this polyfill before it is loaded.
 import 'reflect-metadata';
 import * as x509 from '@peculiar/x509';
-import { serverName } from './access.js';
-import { pemBlocks } from './access-folder.js';
-import { authorityName } from './access-warnings.js';
+import { serverName } from './access.ts';
+import { pemBlocks } from './access-folder.ts';
+import { authorityName } from './access-warnings.ts';
 
-export { makeSigningKeys, makeToken, type SigningKeys } from './tokens/signing.js';
+export { makeSigningKeys, makeToken, type SigningKeys } from './tokens/signing.ts';
 
 /** Elliptic curve keys: every TLS library supports them, and they are quick to generate. */
 const keyAlgorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;

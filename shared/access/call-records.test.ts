@@ -1,11 +1,11 @@
 import { Metadata } from '@grpc/grpc-js';
 import { expect, it } from 'vitest';
-import { LtsError } from '../errors/lts-error.js';
-import type { IncomingCall } from '../grpc/handlers.js';
-import { type MethodName, pathOf } from '../grpc/methods.js';
-import { CallCounts, maxRefusedRecords } from './call-records.js';
-import { recordCaller } from './caller.js';
-import { Rights } from './rights.js';
+import { LtsError } from '../errors/lts-error.ts';
+import type { IncomingCall } from '../grpc/handlers.ts';
+import { type MethodName, pathOf } from '../grpc/methods.ts';
+import { CallCounts, maxRefusedRecords } from './call-records.ts';
+import { recordCaller } from './caller.ts';
+import { Rights } from './rights.ts';
 
 const minute = 1_800_000_000_000;
 const refusal = new LtsError('NOT_PERMITTED', 'no');

@@ -1,11 +1,11 @@
-import type { LtsError } from '../errors/lts-error.js';
-import { methodNamed, unreadable } from '../grpc/contract.js';
-import type { IncomingCall } from '../grpc/handlers.js';
-import { auditValue } from './audit-value.js';
-import { isFromGateway, originOf } from './passed-caller.js';
-import { groupIn, isChange, type Message, type Rpc } from './rpc-row.js';
-import { rpcAt } from './rpc-table.js';
-import { withValueHidden } from '../catalog/entries.js';
+import type { LtsError } from '../errors/lts-error.ts';
+import { methodNamed, unreadable } from '../grpc/contract.ts';
+import type { IncomingCall } from '../grpc/handlers.ts';
+import { auditValue } from './audit-value.ts';
+import { isFromGateway, originOf } from './passed-caller.ts';
+import { groupIn, isChange, type Message, type Rpc } from './rpc-row.ts';
+import { rpcAt } from './rpc-table.ts';
+import { withValueHidden } from '../catalog/entries.ts';
 
 const minuteMs = 60_000;
 /** Maximum refused changes per caller and minute that get a record each. Further ones are counted. */

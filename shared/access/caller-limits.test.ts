@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { VirtualClock } from '../../test/kit/virtual-clock.js';
-import { CallerLimits } from './caller-limits.js';
+import { VirtualClock } from '../../test/kit/virtual-clock.ts';
+import { CallerLimits } from './caller-limits.ts';
 
 it('limits the calls and streams that a caller has at once, and nobody else', () => {
   const limits = new CallerLimits({ callerCalls: 2, callerStreams: 1 }, new VirtualClock());

@@ -1,6 +1,6 @@
-import { int } from '../config/kinds.js';
-import { LtsError } from '../errors/lts-error.js';
-import type { Clock } from '../time/clock.js';
+import { int } from '../config/kinds.ts';
+import { LtsError } from '../errors/lts-error.ts';
+import type { Clock } from '../time/clock.ts';
 
 /** The settings of the caller limits, for servers with an access folder. */
 export const callerLimitSettings = {

@@ -1,4 +1,4 @@
-import type { Rights } from './rights.js';
+import type { Rights } from './rights.ts';
 
 /** The identity of a caller with a valid token. */
 export interface Caller {

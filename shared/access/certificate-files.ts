@@ -1,8 +1,8 @@
 import type { experimental } from '@grpc/grpc-js';
-import type { Clock, Timer } from '../time/clock.js';
-import { every } from '../time/every.js';
-import type { Identity } from './access-folder.js';
-import { LastGood } from './last-good.js';
+import type { Clock, Timer } from '../time/clock.ts';
+import { every } from '../time/every.ts';
+import type { Identity } from './access-folder.ts';
+import { LastGood } from './last-good.ts';
 
 const pollMs = 1_000;
 

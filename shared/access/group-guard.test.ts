@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { methodAt } from '../grpc/contract.js';
-import type { Job } from '../grpc/generated/lts/v1/Job.js';
-import { encodeJob } from '../grpc/codecs/job-codec.js';
-import { newId } from '../ids.js';
-import { recordCaller } from './caller.js';
-import { GroupGuard, requireGroup } from './group-guard.js';
-import { Rights } from './rights.js';
-import { rpcs } from './rpc-table.js';
+import { methodAt } from '../grpc/contract.ts';
+import type { Job } from '../grpc/generated/lts/v1/Job.ts';
+import { encodeJob } from '../grpc/codecs/job-codec.ts';
+import { newId } from '../ids.ts';
+import { recordCaller } from './caller.ts';
+import { GroupGuard, requireGroup } from './group-guard.ts';
+import { Rights } from './rights.ts';
+import { rpcs } from './rpc-table.ts';
 
 const runs: Record<string, string> = { [newId()]: 'billing', [newId()]: 'etl-1', [newId()]: 'secret' };
 const idOf = (group: string): string => Object.keys(runs).find((id) => runs[id] === group) ?? '';

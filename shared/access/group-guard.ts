@@ -1,17 +1,17 @@
-import { LtsError } from '../errors/lts-error.js';
-import { quoted } from '../errors/quoted.js';
-import { methodNamed, requireReadable, typesOf } from '../grpc/contract.js';
-import type { Job__Output } from '../grpc/generated/lts/v1/Job.js';
-import { pathOf } from '../grpc/methods.js';
-import { namedBy } from '../job/job-tree.js';
-import { type Caller, callerOf } from './caller.js';
-import type { GroupSet } from './group-set.js';
-import { hideInspected, showsInspected } from './hide-inspected.js';
-import { requireNamedGroups, requireWriter, startRoles } from './job-rights.js';
-import { type AnyScope, type Message, type Rpc, textIn, withEntriesIn } from './rpc-row.js';
-import { rpcAt, payloadRoles } from './rpc-table.js';
-import { type GroupOf, guardSubmit, requireRuns } from './submit-guard.js';
-import type { Role } from './roles.js';
+import { LtsError } from '../errors/lts-error.ts';
+import { quoted } from '../errors/quoted.ts';
+import { methodNamed, requireReadable, typesOf } from '../grpc/contract.ts';
+import type { Job__Output } from '../grpc/generated/lts/v1/Job.ts';
+import { pathOf } from '../grpc/methods.ts';
+import { namedBy } from '../job/job-tree.ts';
+import { type Caller, callerOf } from './caller.ts';
+import type { GroupSet } from './group-set.ts';
+import { hideInspected, showsInspected } from './hide-inspected.ts';
+import { requireNamedGroups, requireWriter, startRoles } from './job-rights.ts';
+import { type AnyScope, type Message, type Rpc, textIn, withEntriesIn } from './rpc-row.ts';
+import { rpcAt, payloadRoles } from './rpc-table.ts';
+import { type GroupOf, guardSubmit, requireRuns } from './submit-guard.ts';
+import type { Role } from './roles.ts';
 
 type Handle<Req, Res> = (request: Req) => Promise<Res> | Res;
 

@@ -1,13 +1,13 @@
 import type protobuf from 'protobufjs';
-import type { FailureCause__Output } from '../grpc/generated/lts/v1/FailureCause.js';
-import type { Attempt__Output } from '../grpc/generated/lts/v1/Attempt.js';
-import type { Instance__Output } from '../grpc/generated/lts/v1/Instance.js';
-import type { Job__Output } from '../grpc/generated/lts/v1/Job.js';
-import type { JobResult__Output } from '../grpc/generated/lts/v1/JobResult.js';
-import type { Schedule__Output } from '../grpc/generated/lts/v1/Schedule.js';
-import { withoutOutput } from '../job/failure-output.js';
-import { needsInspect, withoutInspected } from '../job/job-tree.js';
-import type { Message } from './rpc-row.js';
+import type { FailureCause__Output } from '../grpc/generated/lts/v1/FailureCause.ts';
+import type { Attempt__Output } from '../grpc/generated/lts/v1/Attempt.ts';
+import type { Instance__Output } from '../grpc/generated/lts/v1/Instance.ts';
+import type { Job__Output } from '../grpc/generated/lts/v1/Job.ts';
+import type { JobResult__Output } from '../grpc/generated/lts/v1/JobResult.ts';
+import type { Schedule__Output } from '../grpc/generated/lts/v1/Schedule.ts';
+import { withoutOutput } from '../job/failure-output.ts';
+import { needsInspect, withoutInspected } from '../job/job-tree.ts';
+import type { Message } from './rpc-row.ts';
 
 /** A type of message with values that need the role `inspect`. */
 interface Hider<Value> {

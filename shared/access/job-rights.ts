@@ -1,11 +1,11 @@
-import { LtsError } from '../errors/lts-error.js';
-import { quoted } from '../errors/quoted.js';
-import type { AnyJob, Writer } from '../job/job-field.js';
-import { jobFieldRows } from '../job/job-fields.js';
-import { namedBy, type Reference, setFields } from '../job/job-tree.js';
-import type { Caller } from './caller.js';
-import type { GroupSet } from './group-set.js';
-import type { Role } from './roles.js';
+import { LtsError } from '../errors/lts-error.ts';
+import { quoted } from '../errors/quoted.ts';
+import type { AnyJob, Writer } from '../job/job-field.ts';
+import { jobFieldRows } from '../job/job-fields.ts';
+import { namedBy, type Reference, setFields } from '../job/job-tree.ts';
+import type { Caller } from './caller.ts';
+import type { GroupSet } from './group-set.ts';
+import type { Role } from './roles.ts';
 
 /*
  * The rights of a caller to set the fields of a job and to start stored jobs. Both follow from the table of job fields.

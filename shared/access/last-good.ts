@@ -1,5 +1,5 @@
-import { messageOf } from '../errors/lts-error.js';
-import type { Clock } from '../time/clock.js';
+import { messageOf } from '../errors/lts-error.ts';
+import type { Clock } from '../time/clock.ts';
 
 /** Interval at which the files of an access folder are read again. */
 export const reloadIntervalMs = 10_000;

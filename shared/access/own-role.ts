@@ -1,8 +1,8 @@
-import { LtsError } from '../errors/lts-error.js';
-import { readToken } from './access-folder.js';
-import { isFromProvider, textsOf, unverifiedClaims } from './tokens/claims.js';
-import { Rights } from './rights.js';
-import type { Role } from './roles.js';
+import { LtsError } from '../errors/lts-error.ts';
+import { readToken } from './access-folder.ts';
+import { isFromProvider, textsOf, unverifiedClaims } from './tokens/claims.ts';
+import { Rights } from './rights.ts';
+import type { Role } from './roles.ts';
 
 /**
  * Refuses a folder that is for another kind of node: each of its calls would be refused later. Throws CONFIG_INVALID.

@@ -1,8 +1,8 @@
 import { Metadata } from '@grpc/grpc-js';
 import { expect, it } from 'vitest';
-import { type Caller, recordCaller } from './caller.js';
-import { type Requester, requesterOf, nameAddress, passCaller } from './passed-caller.js';
-import { Rights } from './rights.js';
+import { type Caller, recordCaller } from './caller.ts';
+import { type Requester, requesterOf, nameAddress, passCaller } from './passed-caller.ts';
+import { Rights } from './rights.ts';
 
 const callerWith = (name: string, ...roles: string[]): Caller => ({
   name,

@@ -1,10 +1,10 @@
 import type { Metadata } from '@grpc/grpc-js';
-import type { IncomingCall } from '../grpc/handlers.js';
-import { type Caller, callerOf } from './caller.js';
-import { GroupSet } from './group-set.js';
-import { type StartCheck, startCheck, startRoles } from './job-rights.js';
-import { Rights } from './rights.js';
-import { rpcAt } from './rpc-table.js';
+import type { IncomingCall } from '../grpc/handlers.ts';
+import { type Caller, callerOf } from './caller.ts';
+import { GroupSet } from './group-set.ts';
+import { type StartCheck, startCheck, startRoles } from './job-rights.ts';
+import { Rights } from './rights.ts';
+import { rpcAt } from './rpc-table.ts';
 
 /** Metadata in which a gateway names the caller. */
 export const callerKey = 'lts-caller';

@@ -1,5 +1,5 @@
-import { GroupSet } from './group-set.js';
-import { isRole, type Role, withIncluded } from './roles.js';
+import { GroupSet } from './group-set.ts';
+import { isRole, type Role, withIncluded } from './roles.ts';
 
 /** A grant of a token: a role in all groups, or `role:group` for one group, or `role:prefix*` for several. */
 export const grantForm = /^(\w+)(?::([\w.:-]{0,64}\*?))?$/;

@@ -1,6 +1,6 @@
-import type { Job } from '../grpc/generated/lts/v1/Job.js';
-import type { MethodName, ReceivedOf, ResponseOf } from '../grpc/methods.js';
-import type { Role } from './roles.js';
+import type { Job } from '../grpc/generated/lts/v1/Job.ts';
+import type { MethodName, ReceivedOf, ResponseOf } from '../grpc/methods.ts';
+import type { Role } from './roles.ts';
 
 /** The names of the fields of a message that have a certain type. */
 type FieldOf<Message, Type> = {

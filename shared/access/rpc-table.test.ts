@@ -1,8 +1,8 @@
 import type { ServiceDefinition } from '@grpc/grpc-js';
 import { expect, it } from 'vitest';
-import { contract, typesOf } from '../grpc/contract.js';
-import { pathOf } from '../grpc/methods.js';
-import { rpcAt, rpcs } from './rpc-table.js';
+import { contract, typesOf } from '../grpc/contract.ts';
+import { pathOf } from '../grpc/methods.ts';
+import { rpcAt, rpcs } from './rpc-table.ts';
 
 it('has a row for each method of the contract, and for nothing else', () => {
   const services = Object.values(contract as unknown as Record<string, { service: ServiceDefinition }>);

@@ -1,6 +1,6 @@
-import { type MethodName, pathOf, type ServiceName } from '../grpc/methods.js';
-import type { Role } from './roles.js';
-import type { Rpc, RpcRows } from './rpc-row.js';
+import { type MethodName, pathOf, type ServiceName } from '../grpc/methods.ts';
+import type { Role } from './roles.ts';
+import type { Rpc, RpcRows } from './rpc-row.ts';
 
 /** Roles that see payloads, parameters, scripts and output: senders and runners know them anyway. */
 export const payloadRoles: readonly Role[] = ['submit', 'work', 'inspect'];

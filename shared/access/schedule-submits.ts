@@ -1,8 +1,8 @@
-import type { SubmitResult } from '../grpc/generated/lts/v1/SubmitResult.js';
-import type { IncomingCall } from '../grpc/handlers.js';
-import { decodeJob, isRecurring } from '../grpc/codecs/job-codec.js';
-import { auditValue } from './audit-value.js';
-import { isFromGateway, originOf } from './passed-caller.js';
+import type { SubmitResult } from '../grpc/generated/lts/v1/SubmitResult.ts';
+import type { IncomingCall } from '../grpc/handlers.ts';
+import { decodeJob, isRecurring } from '../grpc/codecs/job-codec.ts';
+import { auditValue } from './audit-value.ts';
+import { isFromGateway, originOf } from './passed-caller.ts';
 
 /** A submitted schedule, for the audit. */
 export interface SubmittedSchedule {

@@ -7,11 +7,11 @@ import { Metadata, Server } from '@grpc/grpc-js';
 import 'reflect-metadata';
 import * as x509 from '@peculiar/x509';
 import { afterAll, beforeEach, expect, it, onTestFinished } from 'vitest';
-import { VirtualClock } from '../../test/kit/virtual-clock.js';
-import { listen } from '../grpc/listen.js';
-import { silentLogger } from '../log/logger.js';
-import { serverName } from './access.js';
-import { logWarnings } from './access-warnings.js';
+import { VirtualClock } from '../../test/kit/virtual-clock.ts';
+import { listen } from '../grpc/listen.ts';
+import { silentLogger } from '../log/logger.ts';
+import { serverName } from './access.ts';
+import { logWarnings } from './access-warnings.ts';
 import {
   type Certificate,
   makeAuthority,
@@ -20,8 +20,8 @@ import {
   makeSigningKeys,
   makeToken,
   type SigningKeys,
-} from './authority.js';
-import { serverAccess } from './server-access.js';
+} from './authority.ts';
+import { serverAccess } from './server-access.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lts-server-access-'));
 afterAll(() => rmSync(folder, { recursive: true }));

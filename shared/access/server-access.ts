@@ -1,9 +1,9 @@
 import { experimental, type ServerCredentials } from '@grpc/grpc-js';
-import { type Clock, systemClock } from '../time/clock.js';
-import { checkAuthorities, checkServerCertificate, type Identity, type KeyUsage } from './access-folder.js';
-import { type AccessWarning, folderWarnings } from './access-warnings.js';
-import { certificateFiles } from './certificate-files.js';
-import { TokenChecks } from './tokens/token-checks.js';
+import { type Clock, systemClock } from '../time/clock.ts';
+import { checkAuthorities, checkServerCertificate, type Identity, type KeyUsage } from './access-folder.ts';
+import { type AccessWarning, folderWarnings } from './access-warnings.ts';
+import { certificateFiles } from './certificate-files.ts';
+import { TokenChecks } from './tokens/token-checks.ts';
 
 /** The TLS files of a server. With `ca`, callers need a certificate of these authorities. */
 export type ServerTls = Identity & { ca?: Buffer };

@@ -1,12 +1,12 @@
-import { LtsError, toLtsError } from '../errors/lts-error.js';
-import type { SubmitResult } from '../grpc/generated/lts/v1/SubmitResult.js';
-import { readGivenFields } from '../grpc/codecs/job-codec.js';
-import { rejectedResult } from '../grpc/submit-refusal.js';
-import { namedBy, type Reference } from '../job/job-tree.js';
-import { refuseUnknown, unknownField } from '../job/unknown-field.js';
-import type { Caller } from './caller.js';
-import { requireNamedGroups, requireWriter } from './job-rights.js';
-import type { Message } from './rpc-row.js';
+import { LtsError, toLtsError } from '../errors/lts-error.ts';
+import type { SubmitResult } from '../grpc/generated/lts/v1/SubmitResult.ts';
+import { readGivenFields } from '../grpc/codecs/job-codec.ts';
+import { rejectedResult } from '../grpc/submit-refusal.ts';
+import { namedBy, type Reference } from '../job/job-tree.ts';
+import { refuseUnknown, unknownField } from '../job/unknown-field.ts';
+import type { Caller } from './caller.ts';
+import { requireNamedGroups, requireWriter } from './job-rights.ts';
+import type { Message } from './rpc-row.ts';
 
 /** Returns the group of a run, or undefined if there is no such run. */
 export type GroupOf = (instanceId: string) => Promise<string | undefined>;

@@ -1,11 +1,11 @@
-import type { CalendarRule } from '../grpc/generated/lts/v1/CalendarRule.js';
-import { refuse } from '../job/field-checks.js';
-import { dayMs, parseDate, weekdayOf } from '../schedule/civil-date.js';
-import { daysOfMonth } from '../schedule/cron-fields.js';
-import { CronTimetable } from '../schedule/cron-timetable.js';
-import { cron } from '../schedule/cron.js';
-import { parseTimeOfDay, parseWeekdays } from '../schedule/window-text.js';
-import { type DayRange, union, wholeDay } from './day-ranges.js';
+import type { CalendarRule } from '../grpc/generated/lts/v1/CalendarRule.ts';
+import { refuse } from '../job/field-checks.ts';
+import { dayMs, parseDate, weekdayOf } from '../schedule/civil-date.ts';
+import { daysOfMonth } from '../schedule/cron-fields.ts';
+import { CronTimetable } from '../schedule/cron-timetable.ts';
+import { cron } from '../schedule/cron.ts';
+import { parseTimeOfDay, parseWeekdays } from '../schedule/window-text.ts';
+import { type DayRange, union, wholeDay } from './day-ranges.ts';
 
 /** A local month. `first` is its first day, counted from 1970-01-01. */
 export interface Month {

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { decodeJob, encodeJob } from '../grpc/codecs/job-codec.js';
-import { checkJob } from '../job/check-job.js';
-import { readJob } from '../job/read-job.js';
-import { fixedPeriodOf } from './data-period.js';
+import { decodeJob, encodeJob } from '../grpc/codecs/job-codec.ts';
+import { checkJob } from '../job/check-job.ts';
+import { readJob } from '../job/read-job.ts';
+import { fixedPeriodOf } from './data-period.ts';
 
 const job = { task_id: 't', node_group: 'g' };
 

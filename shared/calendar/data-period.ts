@@ -1,8 +1,8 @@
-import type { DataPeriod } from '../grpc/generated/lts/v1/DataPeriod.js';
-import { matching, message, oneOf, refuse, requestTime, whole } from '../job/field-checks.js';
-import { dayMs, formatDate, parseDate, toCivilDate, toDayNumber } from '../schedule/civil-date.js';
-import { formatInstant } from '../schedule/instant.js';
-import { type Zone, zoneOf } from '../schedule/zone.js';
+import type { DataPeriod } from '../grpc/generated/lts/v1/DataPeriod.ts';
+import { matching, message, oneOf, refuse, requestTime, whole } from '../job/field-checks.ts';
+import { dayMs, formatDate, parseDate, toCivilDate, toDayNumber } from '../schedule/civil-date.ts';
+import { formatInstant } from '../schedule/instant.ts';
+import { type Zone, zoneOf } from '../schedule/zone.ts';
 
 /** A period with its bounds, in milliseconds since 1970 UTC. `date` is the local date of its start. */
 export interface FixedPeriod {

@@ -1,4 +1,4 @@
-import { dayMs } from '../schedule/civil-date.js';
+import { dayMs } from '../schedule/civil-date.ts';
 
 /** A part of a local day in milliseconds from midnight, without its end. Lists are sorted, and no two ranges touch. */
 export type DayRange = readonly [from: number, until: number];

@@ -1,7 +1,7 @@
-import { monthLength, toCivilDate } from '../schedule/civil-date.js';
-import { type CronFields, nextTimeOfDay } from '../schedule/cron-fields.js';
-import { maxShiftDays, nextListedDay } from '../schedule/next-local.js';
-import type { OpenTimes } from './open-times.js';
+import { monthLength, toCivilDate } from '../schedule/civil-date.ts';
+import { type CronFields, nextTimeOfDay } from '../schedule/cron-fields.ts';
+import { maxShiftDays, nextListedDay } from '../schedule/next-local.ts';
+import type { OpenTimes } from './open-times.ts';
 
 /** The days that `shift` and `open_day` choose. Days are local, and counted from 1970-01-01. */
 export class MovedDays {

@@ -1,10 +1,10 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { checkedEntry } from '../catalog/entries.js';
-import { kindNamed } from '../catalog/kinds.js';
-import type { Calendar } from '../grpc/generated/lts/v1/Calendar.js';
-import { formatRange } from './day-ranges.js';
-import { resolveCalendar } from './open-times.js';
+import { checkedEntry } from '../catalog/entries.ts';
+import { kindNamed } from '../catalog/kinds.ts';
+import type { Calendar } from '../grpc/generated/lts/v1/Calendar.ts';
+import { formatRange } from './day-ranges.ts';
+import { resolveCalendar } from './open-times.ts';
 
 const calendars: Record<string, Calendar> = {
   work: {

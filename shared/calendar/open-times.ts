@@ -1,9 +1,9 @@
-import { LtsError } from '../errors/lts-error.js';
-import { quoted } from '../errors/quoted.js';
-import type { Calendar } from '../grpc/generated/lts/v1/Calendar.js';
-import { type DayRange, intersection, wholeDay } from './day-ranges.js';
-import { RuleSet } from './rule-set.js';
-import { inNamespace } from '../namespace/names.js';
+import { LtsError } from '../errors/lts-error.ts';
+import { quoted } from '../errors/quoted.ts';
+import type { Calendar } from '../grpc/generated/lts/v1/Calendar.ts';
+import { type DayRange, intersection, wholeDay } from './day-ranges.ts';
+import { RuleSet } from './rule-set.ts';
+import { inNamespace } from '../namespace/names.ts';
 
 export const maxCalendarDepth = 5;
 /** Maximum days that a calendar remembers: more than the five years of a search. */

@@ -3,13 +3,13 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Calendar } from '../grpc/generated/lts/v1/Calendar.js';
-import type { Job } from '../grpc/generated/lts/v1/Job.js';
-import { checkJob } from '../job/check-job.js';
-import { packageRoot } from '../package-root.js';
-import { planOf, timesWithoutBounds } from '../schedule/schedule-plan.js';
-import { resolveCalendar } from './open-times.js';
-import { OpenTimetable } from './open-timetable.js';
+import type { Calendar } from '../grpc/generated/lts/v1/Calendar.ts';
+import type { Job } from '../grpc/generated/lts/v1/Job.ts';
+import { checkJob } from '../job/check-job.ts';
+import { packageRoot } from '../package-root.ts';
+import { planOf, timesWithoutBounds } from '../schedule/schedule-plan.ts';
+import { resolveCalendar } from './open-times.ts';
+import { OpenTimetable } from './open-timetable.ts';
 
 const dayMs = 86_400_000;
 

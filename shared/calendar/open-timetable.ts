@@ -1,12 +1,12 @@
-import { dayMs } from '../schedule/civil-date.js';
-import { CronTimetable } from '../schedule/cron-timetable.js';
-import type { CalendarPlan } from '../schedule/calendar-plan.js';
-import type { Timetable } from '../schedule/timetable.js';
-import { type Zone, zoneOf } from '../schedule/zone.js';
-import { rangeAfter } from './day-ranges.js';
-import type { OpenTimes } from './open-times.js';
-import { MovedDays } from './moved-days.js';
-import { CronList, earliest } from '../schedule/lists/cron-list.js';
+import { dayMs } from '../schedule/civil-date.ts';
+import { CronTimetable } from '../schedule/cron-timetable.ts';
+import type { CalendarPlan } from '../schedule/calendar-plan.ts';
+import type { Timetable } from '../schedule/timetable.ts';
+import { type Zone, zoneOf } from '../schedule/zone.ts';
+import { rangeAfter } from './day-ranges.ts';
+import type { OpenTimes } from './open-times.ts';
+import { MovedDays } from './moved-days.ts';
+import { CronList, earliest } from '../schedule/lists/cron-list.ts';
 
 /** Bounds of a search without an end: five years, and the jumps over closed times. */
 const [maxSearchMs, maxJumps] = [1_827 * dayMs, 5_000];

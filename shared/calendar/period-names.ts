@@ -1,8 +1,8 @@
-import { refuse } from '../job/field-checks.js';
-import { dayMs, parseDate, toCivilDate } from '../schedule/civil-date.js';
-import { formatInstant, parseInstant } from '../schedule/instant.js';
-import { type Zone, zoneOf } from '../schedule/zone.js';
-import { type FixedPeriod, nameOfUnit, type PeriodRule, startOfUnit, unitOf } from './data-period.js';
+import { refuse } from '../job/field-checks.ts';
+import { dayMs, parseDate, toCivilDate } from '../schedule/civil-date.ts';
+import { formatInstant, parseInstant } from '../schedule/instant.ts';
+import { type Zone, zoneOf } from '../schedule/zone.ts';
+import { type FixedPeriod, nameOfUnit, type PeriodRule, startOfUnit, unitOf } from './data-period.ts';
 
 const hourMs = 3_600_000;
 

@@ -1,7 +1,7 @@
-import type { CalendarRule } from '../grpc/generated/lts/v1/CalendarRule.js';
-import { dayMs, toCivilDate } from '../schedule/civil-date.js';
-import { type ParsedRule, parseRule } from './calendar-rule.js';
-import { type DayRange, intersection, union, wholeDay } from './day-ranges.js';
+import type { CalendarRule } from '../grpc/generated/lts/v1/CalendarRule.ts';
+import { dayMs, toCivilDate } from '../schedule/civil-date.ts';
+import { type ParsedRule, parseRule } from './calendar-rule.ts';
+import { type DayRange, intersection, union, wholeDay } from './day-ranges.ts';
 
 /** States of a slot of a day. */
 const [undecided, opened, closed] = [0, 1, 2];

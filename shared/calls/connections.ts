@@ -2,10 +2,10 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { dirname, resolve } from 'node:path';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import { z } from 'zod';
-import { readConfigFile, readRegularFile, withoutFinalNewline } from '../config/config-file.js';
-import { list, path, target } from '../config/kinds.js';
-import { LtsError, messageOf } from '../errors/lts-error.js';
-import { type Destination, destinationOf, Targets } from './targets.js';
+import { readConfigFile, readRegularFile, withoutFinalNewline } from '../config/config-file.ts';
+import { list, path, target } from '../config/kinds.ts';
+import { LtsError, messageOf } from '../errors/lts-error.ts';
+import { type Destination, destinationOf, Targets } from './targets.ts';
 
 /**
  * An entry of --connections: TLS and proxy settings for some targets. Its files are read for each call, so they can be

@@ -2,11 +2,11 @@ import { once } from 'node:events';
 import { type IncomingMessage, request as requestHttp } from 'node:http';
 import { request as requestHttps } from 'node:https';
 import type { Socket } from 'node:net';
-import { messageOf } from '../errors/lts-error.js';
-import { CallFailed } from './call-failed.js';
-import { startTls } from './network.js';
-import type { Route, Routes } from './routes.js';
-import { destinationOf } from './targets.js';
+import { messageOf } from '../errors/lts-error.ts';
+import { CallFailed } from './call-failed.ts';
+import { startTls } from './network.ts';
+import type { Route, Routes } from './routes.ts';
+import { destinationOf } from './targets.ts';
 
 export interface HttpRequest {
   url: URL;

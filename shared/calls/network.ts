@@ -2,9 +2,9 @@ import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectTls, type SecureContext, type TLSSocket } from 'node:tls';
-import { messageOf } from '../errors/lts-error.js';
-import { CallFailed } from './call-failed.js';
-import type { Destination } from './targets.js';
+import { messageOf } from '../errors/lts-error.ts';
+import { CallFailed } from './call-failed.ts';
+import type { Destination } from './targets.ts';
 
 /** Network access of calls. Tests replace it. */
 export interface Network {

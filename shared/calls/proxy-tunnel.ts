@@ -1,12 +1,12 @@
 import { once } from 'node:events';
 import { type IncomingMessage, request, STATUS_CODES } from 'node:http';
 import type { Socket } from 'node:net';
-import { formatAddress } from '../config/address.js';
-import { messageOf } from '../errors/lts-error.js';
-import type { Proxy } from './connections.js';
-import { startTls } from './network.js';
-import { CallFailed } from './call-failed.js';
-import type { Destination } from './targets.js';
+import { formatAddress } from '../config/address.ts';
+import { messageOf } from '../errors/lts-error.ts';
+import type { Proxy } from './connections.ts';
+import { startTls } from './network.ts';
+import { CallFailed } from './call-failed.ts';
+import type { Destination } from './targets.ts';
 
 /** The answer of a proxy to CONNECT. A refusal has no text of the proxy, which could repeat the credentials. */
 export type Tunnel = { socket: Socket } | { status: number; refusal: string };

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { retryDelayOf } from './retry-after.js';
+import { retryDelayOf } from './retry-after.ts';
 
 describe('Retry-After', () => {
   const now = Date.UTC(1994, 10, 6, 8, 49, 0);

@@ -1,11 +1,11 @@
 import { isIP, type Socket } from 'node:net';
 import type { SecureContext } from 'node:tls';
-import { messageOf } from '../errors/lts-error.js';
-import type { Connection, ConnectionSettings, Proxy } from './connections.js';
-import { addressesOf, type Network, openConnection } from './network.js';
-import { openTunnel } from './proxy-tunnel.js';
-import { CallFailed } from './call-failed.js';
-import type { Destination, Targets } from './targets.js';
+import { messageOf } from '../errors/lts-error.ts';
+import type { Connection, ConnectionSettings, Proxy } from './connections.ts';
+import { addressesOf, type Network, openConnection } from './network.ts';
+import { openTunnel } from './proxy-tunnel.ts';
+import { CallFailed } from './call-failed.ts';
+import type { Destination, Targets } from './targets.ts';
 
 /** Route of one call to an allowed server. */
 export interface Route extends Destination {

@@ -1,5 +1,5 @@
 import ipaddr from 'ipaddr.js';
-import { TargetRefused } from './call-failed.js';
+import { TargetRefused } from './call-failed.ts';
 
 type Address = ipaddr.IPv4 | ipaddr.IPv6;
 

@@ -1,11 +1,11 @@
-import type { AlertRule__Output } from '../grpc/generated/lts/v1/AlertRule.js';
-import { listOf, milliseconds, refuse, shortText, text, whole } from '../job/field-checks.js';
-import { taskIdCheck } from '../job/job-names.js';
-import { problemKind, problemKinds } from '../problems/problem-kinds.js';
-import { cron } from '../schedule/cron.js';
-import type { Timetable } from '../schedule/timetable.js';
-import { entryNameCheck, groupPatternCheck, orEmpty, word } from './field-checks.js';
-import type { CatalogKind } from './kind.js';
+import type { AlertRule__Output } from '../grpc/generated/lts/v1/AlertRule.ts';
+import { listOf, milliseconds, refuse, shortText, text, whole } from '../job/field-checks.ts';
+import { taskIdCheck } from '../job/job-names.ts';
+import { problemKind, problemKinds } from '../problems/problem-kinds.ts';
+import { cron } from '../schedule/cron.ts';
+import type { Timetable } from '../schedule/timetable.ts';
+import { entryNameCheck, groupPatternCheck, orEmpty, word } from './field-checks.ts';
+import type { CatalogKind } from './kind.ts';
 
 /** The kinds that can cause a notice. */
 export const alarmingKinds = Object.keys(problemKinds).filter((kind) => problemKind(kind).alarmAfterMs !== undefined);

@@ -1,7 +1,7 @@
 /** The body of a webhook: JSON whose strings have placeholders. Values are put in after parsing, so they stay text. */
-import { LtsError } from '../errors/lts-error.js';
-import { referencesIn } from '../secrets/references.js';
-import { ExactNumber, parseExactly, stringifyExactly } from '../text/exact-json.js';
+import { LtsError } from '../errors/lts-error.ts';
+import { referencesIn } from '../secrets/references.ts';
+import { ExactNumber, parseExactly, stringifyExactly } from '../text/exact-json.ts';
 
 export const templateNames = ['title', 'text', 'status', 'action', 'severity', 'key', 'url', 'cluster'] as const;
 export type TemplateValues = Record<(typeof templateNames)[number], string>;

@@ -1,9 +1,9 @@
-import { parseRule } from '../calendar/calendar-rule.js';
-import type { Calendar, Calendar__Output } from '../grpc/generated/lts/v1/Calendar.js';
-import { type FieldCheck, flag, listOf, matching, message, refuse, text } from '../job/field-checks.js';
-import { parseDate } from '../schedule/civil-date.js';
-import { entryNameCheck, orEmpty } from './field-checks.js';
-import type { CatalogKind } from './kind.js';
+import { parseRule } from '../calendar/calendar-rule.ts';
+import type { Calendar, Calendar__Output } from '../grpc/generated/lts/v1/Calendar.ts';
+import { type FieldCheck, flag, listOf, matching, message, refuse, text } from '../job/field-checks.ts';
+import { parseDate } from '../schedule/civil-date.ts';
+import { entryNameCheck, orEmpty } from './field-checks.ts';
+import type { CatalogKind } from './kind.ts';
 
 /** Limits of a calendar together with its bases. They bound the time that a search takes for each day. */
 const limits: readonly [what: string, max: number, countIn: (calendar: Calendar) => number][] = [

@@ -1,13 +1,13 @@
-import { LtsError } from '../errors/lts-error.js';
-import type { Channel__Output } from '../grpc/generated/lts/v1/Channel.js';
-import { headerForm } from '../job/check-headers.js';
-import { type FieldCheck, listOf, matching, refuse } from '../job/field-checks.js';
-import { hiddenValue } from '../job/hidden-value.js';
-import { languages } from '../problems/problem-texts.js';
-import { isBareReference, referencesIn, replaceReferences } from '../secrets/references.js';
-import { fillTemplate } from './body-template.js';
-import { orEmpty, word } from './field-checks.js';
-import type { CatalogKind } from './kind.js';
+import { LtsError } from '../errors/lts-error.ts';
+import type { Channel__Output } from '../grpc/generated/lts/v1/Channel.ts';
+import { headerForm } from '../job/check-headers.ts';
+import { type FieldCheck, listOf, matching, refuse } from '../job/field-checks.ts';
+import { hiddenValue } from '../job/hidden-value.ts';
+import { languages } from '../problems/problem-texts.ts';
+import { isBareReference, referencesIn, replaceReferences } from '../secrets/references.ts';
+import { fillTemplate } from './body-template.ts';
+import { orEmpty, word } from './field-checks.ts';
+import type { CatalogKind } from './kind.ts';
 
 export const channelFormats = [
   'mail',

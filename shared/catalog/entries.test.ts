@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { checkedEntry, withSecretsHidden, withSecretsKept } from './entries.js';
-import { kindNamed } from './kinds.js';
+import { checkedEntry, withSecretsHidden, withSecretsKept } from './entries.ts';
+import { kindNamed } from './kinds.ts';
 
 const channel = kindNamed('channel');
 

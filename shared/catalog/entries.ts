@@ -1,11 +1,11 @@
 /** Checks and views of catalog entries of any kind. */
 import { isDeepStrictEqual } from 'node:util';
-import { typesOf } from '../grpc/contract.js';
-import type { CatalogValue__Output } from '../grpc/generated/lts/v1/CatalogValue.js';
-import { checkFields, refuse, type Values } from '../job/field-checks.js';
-import { hiddenValue } from '../job/hidden-value.js';
-import { entryNameCheck } from './field-checks.js';
-import { kindNamed, type NamedKind } from './kinds.js';
+import { typesOf } from '../grpc/contract.ts';
+import type { CatalogValue__Output } from '../grpc/generated/lts/v1/CatalogValue.ts';
+import { checkFields, refuse, type Values } from '../job/field-checks.ts';
+import { hiddenValue } from '../job/hidden-value.ts';
+import { entryNameCheck } from './field-checks.ts';
+import { kindNamed, type NamedKind } from './kinds.ts';
 import type { Type } from 'protobufjs';
 
 const maxEntryBytes = 256 * 1024;

@@ -1,8 +1,8 @@
-import type { FailureHandler, FailureHandler__Output } from '../grpc/generated/lts/v1/FailureHandler.js';
-import { flag, matching, refuse, shortText } from '../job/field-checks.js';
-import { jobFields } from '../job/job-fields.js';
-import { groupCheck } from '../job/job-names.js';
-import type { CatalogKind } from './kind.js';
+import type { FailureHandler, FailureHandler__Output } from '../grpc/generated/lts/v1/FailureHandler.ts';
+import { flag, matching, refuse, shortText } from '../job/field-checks.ts';
+import { jobFields } from '../job/job-fields.ts';
+import { groupCheck } from '../job/job-names.ts';
+import type { CatalogKind } from './kind.ts';
 
 export const failureHandler: CatalogKind<Omit<FailureHandler__Output, '_undoes'>> = {
   list: 'failure_handlers',

@@ -1,5 +1,5 @@
 /** Checks of fields that several kinds of the catalog have. */
-import { type FieldCheck, matching, refuse } from '../job/field-checks.js';
+import { type FieldCheck, matching, refuse } from '../job/field-checks.ts';
 
 export const entryNameCheck = matching(
   /^[A-Za-z0-9][A-Za-z0-9._:@/-]{0,127}$/,

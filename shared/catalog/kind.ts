@@ -1,6 +1,6 @@
-import type { Role } from '../access/roles.js';
-import type { CatalogValue__Output } from '../grpc/generated/lts/v1/CatalogValue.js';
-import type { FieldCheck } from '../job/field-checks.js';
+import type { Role } from '../access/roles.ts';
+import type { CatalogValue__Output } from '../grpc/generated/lts/v1/CatalogValue.ts';
+import type { FieldCheck } from '../job/field-checks.ts';
 
 /** The name of a kind: a field of CatalogValue. */
 export type KindName = NonNullable<CatalogValue__Output['kind']>;

@@ -1,11 +1,11 @@
-import { LtsError } from '../errors/lts-error.js';
-import { quoted } from '../errors/quoted.js';
-import { alertRule } from './alert-rule.js';
-import { calendar } from './calendar.js';
-import { channel } from './channel.js';
-import { failureHandler } from './failure-handler.js';
-import type { CatalogKind, KindName, ValueOf } from './kind.js';
-import { silence } from './silence.js';
+import { LtsError } from '../errors/lts-error.ts';
+import { quoted } from '../errors/quoted.ts';
+import { alertRule } from './alert-rule.ts';
+import { calendar } from './calendar.ts';
+import { channel } from './channel.ts';
+import { failureHandler } from './failure-handler.ts';
+import type { CatalogKind, KindName, ValueOf } from './kind.ts';
+import { silence } from './silence.ts';
 
 /** A row for each kind, so that a new field of CatalogValue does not compile without one. Referred kinds come first. */
 const rows: { readonly [Name in KindName]: CatalogKind<ValueOf<Name>> } = {

@@ -1,9 +1,9 @@
-import type { Silence__Output } from '../grpc/generated/lts/v1/Silence.js';
-import { refuse, requestTime, text } from '../job/field-checks.js';
-import { alarmingKinds } from './alert-rule.js';
-import { groupPatternCheck, orEmpty, word } from './field-checks.js';
-import type { CatalogKind } from './kind.js';
-import { searchText } from '../job/names/name-rule.js';
+import type { Silence__Output } from '../grpc/generated/lts/v1/Silence.ts';
+import { refuse, requestTime, text } from '../job/field-checks.ts';
+import { alarmingKinds } from './alert-rule.ts';
+import { groupPatternCheck, orEmpty, word } from './field-checks.ts';
+import type { CatalogKind } from './kind.ts';
+import { searchText } from '../job/names/name-rule.ts';
 
 export const silence: CatalogKind<Silence__Output> = {
   list: 'silences',

@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { LtsError } from '../errors/lts-error.js';
-import { parseConnect } from '../registry/registries/zookeeper/servers.js';
-import { formatAddress, parseAddress } from './address.js';
-import { address, list } from './kinds.js';
+import { LtsError } from '../errors/lts-error.ts';
+import { parseConnect } from '../registry/registries/zookeeper/servers.ts';
+import { formatAddress, parseAddress } from './address.ts';
+import { address, list } from './kinds.ts';
 
 const seeded = { seed: 36, numRuns: 3_000 };
 const marks = fc.constantFrom(

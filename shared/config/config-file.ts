@@ -1,10 +1,10 @@
 import { statSync } from 'node:fs';
 import type { z } from 'zod';
-import { LtsError, messageOf } from '../errors/lts-error.js';
-import { readAtMost } from '../text/read-at-most.js';
-import { readText } from '../text/read-text.js';
-import { formatSize } from './kinds.js';
-import { parseYaml, YamlRefusal } from './parse-yaml.js';
+import { LtsError, messageOf } from '../errors/lts-error.ts';
+import { readAtMost } from '../text/read-at-most.ts';
+import { readText } from '../text/read-text.ts';
+import { formatSize } from './kinds.ts';
+import { parseYaml, YamlRefusal } from './parse-yaml.ts';
 
 const maxFileBytes = 1024 * 1024;
 

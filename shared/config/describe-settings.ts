@@ -1,5 +1,5 @@
-import type { LoadedSettings } from './load-settings.js';
-import { type AnySettings, envNameOf, flagOf, type SettingField } from './settings.js';
+import type { LoadedSettings } from './load-settings.ts';
+import { type AnySettings, envNameOf, flagOf, type SettingField } from './settings.ts';
 
 /** The description of one setting for help and tables. */
 export interface SettingDescription {

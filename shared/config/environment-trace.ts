@@ -1,4 +1,4 @@
-import { type TraceContext, traceContextOf } from '../trace/trace-context.js';
+import { type TraceContext, traceContextOf } from '../trace/trace-context.ts';
 
 /** Returns the trace context that the parent process has passed in TRACEPARENT and TRACESTATE. */
 export function environmentTrace(): TraceContext | undefined {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { address, bool, decimal, duration, int, listenAddress, size } from './kinds.js';
+import { address, bool, decimal, duration, int, listenAddress, size } from './kinds.ts';
 
 it.each([
   ['1Gi', 1024 ** 3, size()],

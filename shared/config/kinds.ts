@@ -1,7 +1,7 @@
 import { z } from 'zod';
-import { sizeUnits } from './size-units.js';
-import { formatDuration, parseDuration } from '../time/duration.js';
-import { type Address, formatAddress, parseAddress } from './address.js';
+import { sizeUnits } from './size-units.ts';
+import { formatDuration, parseDuration } from '../time/duration.ts';
+import { type Address, formatAddress, parseAddress } from './address.ts';
 
 /** The parser, check and formatter for the values of a setting. */
 export interface SettingKind<T> {

@@ -2,13 +2,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, expectTypeOf, it } from 'vitest';
-import { LtsError } from '../errors/lts-error.js';
-import { describeSettings, effectiveSettings } from './describe-settings.js';
-import type { Address } from './address.js';
-import { address, bool, choice, duration, int, list, name, path, secret, size, text } from './kinds.js';
-import { loadSettings } from './load-settings.js';
-import { requireInsecure } from './require-insecure.js';
-import { defineSettings, type SettingsOf } from './settings.js';
+import { LtsError } from '../errors/lts-error.ts';
+import { describeSettings, effectiveSettings } from './describe-settings.ts';
+import type { Address } from './address.ts';
+import { address, bool, choice, duration, int, list, name, path, secret, size, text } from './kinds.ts';
+import { loadSettings } from './load-settings.ts';
+import { requireInsecure } from './require-insecure.ts';
+import { defineSettings, type SettingsOf } from './settings.ts';
 
 const settings = defineSettings(
   {

@@ -1,6 +1,6 @@
-import { LtsError, messageOf } from '../errors/lts-error.js';
-import { readYamlFile } from './config-file.js';
-import { didYouMean } from './nearest-name.js';
+import { LtsError, messageOf } from '../errors/lts-error.ts';
+import { readYamlFile } from './config-file.ts';
+import { didYouMean } from './nearest-name.ts';
 import {
   type AnySettings,
   envNameOf,
@@ -9,7 +9,7 @@ import {
   type Settings,
   type SettingFields,
   type ValuesOf,
-} from './settings.js';
+} from './settings.ts';
 
 /** Variables that belong to the command itself, or to the test fixtures that start it, and not to the settings of a service. */
 export const commandVariables = ['LTS_CONFIG', 'LTS_TARGET', 'LTS_TIMEOUT', 'LTS_OUTPUT', 'LTS_BIN'];

@@ -1,6 +1,6 @@
-import { LtsError } from '../errors/lts-error.js';
-import { isLoopback } from '../grpc/listen.js';
-import { type Address, formatAddress } from './address.js';
+import { LtsError } from '../errors/lts-error.ts';
+import { isLoopback } from '../grpc/listen.ts';
+import { type Address, formatAddress } from './address.ts';
 
 /** Refuses to serve other machines in plain text unless that was asked for. Throws CONFIG_INVALID. */
 export function requireInsecure(listen: Address, insecure: boolean, access?: string): void {

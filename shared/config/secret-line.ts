@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { LtsError, messageOf } from '../errors/lts-error.js';
+import { LtsError, messageOf } from '../errors/lts-error.ts';
 
 /** Reads the only line of a file, without its line break. Throws CONFIG_INVALID, which never shows the content. */
 export function readSecretLine(setting: string, file: string): string {

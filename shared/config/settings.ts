@@ -1,4 +1,4 @@
-import type { SettingKind } from './kinds.js';
+import type { SettingKind } from './kinds.ts';
 
 /** A setting of a service. Its key is in camelCase; --kebab-case and LTS_UPPER_SNAKE follow from it. */
 export interface SettingField {

@@ -1,4 +1,4 @@
-import { didYouMean } from './nearest-name.js';
+import { didYouMean } from './nearest-name.ts';
 
 /** Reports unknown options, which plain JavaScript would let pass. */
 export function unknownOptions(given: object, known: readonly string[]): string[] {

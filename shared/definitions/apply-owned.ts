@@ -5,13 +5,13 @@
  * was applied yet. So a replica first claims such a group with revision 0 and then looks for a higher revision, and it
  * lists the groups to empty only after it has applied its own. Of two replicas, at least one thus sees the other.
  */
-import type { AppliedGroup__Output } from '../grpc/generated/lts/v1/AppliedGroup.js';
-import type { ApplyDefinitionsResponse__Output } from '../grpc/generated/lts/v1/ApplyDefinitionsResponse.js';
-import type { FailureHandler } from '../grpc/generated/lts/v1/FailureHandler.js';
-import type { Job } from '../grpc/generated/lts/v1/Job.js';
-import type { RequestOf, ResponseOf, UnaryName } from '../grpc/methods.js';
-import { inNamespace } from '../namespace/names.js';
-import { checkDeclaredJobs, checkedHandlers, ownerCheck } from './checks.js';
+import type { AppliedGroup__Output } from '../grpc/generated/lts/v1/AppliedGroup.ts';
+import type { ApplyDefinitionsResponse__Output } from '../grpc/generated/lts/v1/ApplyDefinitionsResponse.ts';
+import type { FailureHandler } from '../grpc/generated/lts/v1/FailureHandler.ts';
+import type { Job } from '../grpc/generated/lts/v1/Job.ts';
+import type { RequestOf, ResponseOf, UnaryName } from '../grpc/methods.ts';
+import { inNamespace } from '../namespace/names.ts';
+import { checkDeclaredJobs, checkedHandlers, ownerCheck } from './checks.ts';
 
 /** Checked definitions, with the full names of their groups. */
 export interface OwnedDefinitions {

@@ -1,11 +1,11 @@
 /** Checks of declared definitions, which clients and trackers share. */
-import { checkedEntry } from '../catalog/entries.js';
-import { entryNameCheck } from '../catalog/field-checks.js';
-import { kindNamed } from '../catalog/kinds.js';
-import type { FailureHandler__Output } from '../grpc/generated/lts/v1/FailureHandler.js';
-import type { Job } from '../grpc/generated/lts/v1/Job.js';
-import { isSchedule } from '../job/check-schedule.js';
-import { type FieldCheck, refuse, whole } from '../job/field-checks.js';
+import { checkedEntry } from '../catalog/entries.ts';
+import { entryNameCheck } from '../catalog/field-checks.ts';
+import { kindNamed } from '../catalog/kinds.ts';
+import type { FailureHandler__Output } from '../grpc/generated/lts/v1/FailureHandler.ts';
+import type { Job } from '../grpc/generated/lts/v1/Job.ts';
+import { isSchedule } from '../job/check-schedule.ts';
+import { type FieldCheck, refuse, whole } from '../job/field-checks.ts';
 
 /** Maximum number of definitions of one kind that an owner has in a group. */
 export const maxDefinitions = 1_000;

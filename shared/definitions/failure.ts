@@ -1,4 +1,4 @@
-import type { JobInput } from '../job/new-job.js';
+import type { JobInput } from '../job/new-job.ts';
 
 /** Name of the input in which the job of a failure handler gets its `Failure` as JSON. */
 export const failureInput = 'lts.failure';

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
-import { jobFieldNames } from '../job/job-fields.js';
-import { givenFields, submissionFields } from '../job/given-fields.js';
+import { jobFieldNames } from '../job/job-fields.ts';
+import { givenFields, submissionFields } from '../job/given-fields.ts';
 
 /** Default values that some answers contain in place of an unset field. */
 const defaultValues: Readonly<Record<string, unknown>> = {

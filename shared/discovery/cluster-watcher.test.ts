@@ -1,16 +1,16 @@
 import { Server, type ServerWritableStream } from '@grpc/grpc-js';
 import { afterEach, describe, expect, it } from 'vitest';
-import { eventually } from '../../test/kit/eventually.js';
-import { lastingPort } from '../../test/kit/ports.js';
-import { VirtualClock } from '../../test/kit/virtual-clock.js';
-import { contract } from '../grpc/contract.js';
-import type { ClusterMap } from '../grpc/generated/lts/v1/ClusterMap.js';
-import type { WatchClusterResponse } from '../grpc/generated/lts/v1/WatchClusterResponse.js';
-import { createServer, listen } from '../grpc/listen.js';
-import { type Logger, silentLogger } from '../log/logger.js';
-import { partitionOf } from '../partition.js';
-import type { Registry } from '../registry/registry.js';
-import { ClusterWatcher, type ClusterWatcherOptions } from './cluster-watcher.js';
+import { eventually } from '../../test/kit/eventually.ts';
+import { lastingPort } from '../../test/kit/ports.ts';
+import { VirtualClock } from '../../test/kit/virtual-clock.ts';
+import { contract } from '../grpc/contract.ts';
+import type { ClusterMap } from '../grpc/generated/lts/v1/ClusterMap.ts';
+import type { WatchClusterResponse } from '../grpc/generated/lts/v1/WatchClusterResponse.ts';
+import { createServer, listen } from '../grpc/listen.ts';
+import { type Logger, silentLogger } from '../log/logger.ts';
+import { partitionOf } from '../partition.ts';
+import type { Registry } from '../registry/registry.ts';
+import { ClusterWatcher, type ClusterWatcherOptions } from './cluster-watcher.ts';
 
 type Stream = ServerWritableStream<unknown, WatchClusterResponse>;
 

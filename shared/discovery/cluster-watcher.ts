@@ -1,21 +1,21 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ClientReadableStream, Metadata, ServiceError } from '@grpc/grpc-js';
-import { connectionText } from '../errors/connection-text.js';
-import { reasonKey } from '../errors/grpc-status.js';
-import { messageOf } from '../errors/lts-error.js';
-import { contract } from '../grpc/contract.js';
-import type { ClusterMap__Output } from '../grpc/generated/lts/v1/ClusterMap.js';
-import type { WatchClusterResponse__Output } from '../grpc/generated/lts/v1/WatchClusterResponse.js';
-import { openStreamClient } from '../grpc/channel.js';
-import { saysAlone } from '../grpc/lone-server.js';
-import { firstResponseTimeoutMs } from '../grpc/options.js';
-import type { Logger } from '../log/logger.js';
-import type { Registry, Subscription } from '../registry/registry.js';
-import { backoffMs } from '../time/backoff.js';
-import { type Clock, systemClock, type Timer } from '../time/clock.js';
-import { isAddress, Routes } from './routes.js';
-import { TrackerSearch } from './tracker-search.js';
-import { UnreachedTrackers } from './unreached-trackers.js';
+import { connectionText } from '../errors/connection-text.ts';
+import { reasonKey } from '../errors/grpc-status.ts';
+import { messageOf } from '../errors/lts-error.ts';
+import { contract } from '../grpc/contract.ts';
+import type { ClusterMap__Output } from '../grpc/generated/lts/v1/ClusterMap.ts';
+import type { WatchClusterResponse__Output } from '../grpc/generated/lts/v1/WatchClusterResponse.ts';
+import { openStreamClient } from '../grpc/channel.ts';
+import { saysAlone } from '../grpc/lone-server.ts';
+import { firstResponseTimeoutMs } from '../grpc/options.ts';
+import type { Logger } from '../log/logger.ts';
+import type { Registry, Subscription } from '../registry/registry.ts';
+import { backoffMs } from '../time/backoff.ts';
+import { type Clock, systemClock, type Timer } from '../time/clock.ts';
+import { isAddress, Routes } from './routes.ts';
+import { TrackerSearch } from './tracker-search.ts';
+import { UnreachedTrackers } from './unreached-trackers.ts';
 
 /*
  * Keeps one WatchCluster stream to one live tracker and remembers the newest map.

@@ -1,5 +1,5 @@
-import type { ClusterMap__Output } from '../grpc/generated/lts/v1/ClusterMap.js';
-import { partitionOf } from '../partition.js';
+import type { ClusterMap__Output } from '../grpc/generated/lts/v1/ClusterMap.ts';
+import { partitionOf } from '../partition.ts';
 
 const hostAndPort = /^(?:[A-Za-z0-9](?:[A-Za-z0-9.-]{0,253})|\[[0-9A-Fa-f:]{2,45}\]):\d{1,5}$/;
 /** Maximum number of owner hints, which bounds the memory that a peer can use. */

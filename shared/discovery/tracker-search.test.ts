@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { VirtualClock } from '../../test/kit/virtual-clock.js';
-import { type Logger, silentLogger } from '../log/logger.js';
-import { TrackerSearch } from './tracker-search.js';
+import { VirtualClock } from '../../test/kit/virtual-clock.ts';
+import { type Logger, silentLogger } from '../log/logger.ts';
+import { TrackerSearch } from './tracker-search.ts';
 
 function search(): { clock: VirtualClock; logged: unknown[]; search: TrackerSearch } {
   const clock = new VirtualClock();

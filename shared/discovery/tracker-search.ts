@@ -1,6 +1,6 @@
-import type { LogFields, Logger } from '../log/logger.js';
-import { Outage } from '../log/outage.js';
-import type { Clock, Timer } from '../time/clock.js';
+import type { LogFields, Logger } from '../log/logger.ts';
+import { Outage } from '../log/outage.ts';
+import type { Clock, Timer } from '../time/clock.ts';
 
 /** Delay before the first report. Trackers and workers that start together find each other sooner. */
 const firstLogDelayMs = 3_000;

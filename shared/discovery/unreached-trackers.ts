@@ -1,8 +1,8 @@
-import { openStreamClient } from '../grpc/channel.js';
-import { contract } from '../grpc/contract.js';
-import type { ClusterMap__Output } from '../grpc/generated/lts/v1/ClusterMap.js';
-import type { Clock, Timer } from '../time/clock.js';
-import { isAddress } from './routes.js';
+import { openStreamClient } from '../grpc/channel.ts';
+import { contract } from '../grpc/contract.ts';
+import type { ClusterMap__Output } from '../grpc/generated/lts/v1/ClusterMap.ts';
+import type { Clock, Timer } from '../time/clock.ts';
+import { isAddress } from './routes.ts';
 
 /** Pause before a call that has ended is made again. */
 const retryMs = 2_000;

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { makeDataFolder } from './data-folder.js';
+import { makeDataFolder } from './data-folder.ts';
 
 it('keeps the data of a service out of the repository in which it was started, and touches no folder of the user', () => {
   const project = mkdtempSync(join(tmpdir(), 'lts-project-'));

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { isAbsolute, join, relative, resolve, sep } from 'node:path';
-import { makePrivateFolder } from './private-files.js';
+import { makePrivateFolder } from './private-files.ts';
 
 /**
  * Creates the data folder if it is missing. Inside the folder where the process was started, often a user's project, it

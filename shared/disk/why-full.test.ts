@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { noSpaceReason, recogniseFullDisk } from './why-full.js';
+import { noSpaceReason, recogniseFullDisk } from './why-full.ts';
 
 /** A failed write as Node throws it. */
 function failedWrite(name: keyof typeof constants.errno, code: string): Error {

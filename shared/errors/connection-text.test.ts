@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { connectionText } from './connection-text.js';
+import { connectionText } from './connection-text.ts';
 
 describe('connectionText', () => {
   it.each([

@@ -1,8 +1,8 @@
 import { status } from '@grpc/grpc-js';
 import { describe, expect, it } from 'vitest';
-import { fromGrpcError, toGrpcStatus } from './grpc-status.js';
-import { LtsError } from './lts-error.js';
-import { quoted } from './quoted.js';
+import { fromGrpcError, toGrpcStatus } from './grpc-status.ts';
+import { LtsError } from './lts-error.ts';
+import { quoted } from './quoted.ts';
 
 const never = (): void => {
   throw new Error('a known error was taken for an unknown one');

@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import { Metadata, type ServiceError, status, type StatusObject } from '@grpc/grpc-js';
-import { LtsError, messageOf, toLtsError } from './lts-error.js';
-import { httpAnswer } from './proxy-answer.js';
-import { type Reason, reasons } from './reasons.js';
-import { addDetails, violatedField } from './status-details.js';
-import type { ForceReason } from './force-advice.js';
+import { LtsError, messageOf, toLtsError } from './lts-error.ts';
+import { httpAnswer } from './proxy-answer.ts';
+import { type Reason, reasons } from './reasons.ts';
+import { addDetails, violatedField } from './status-details.ts';
+import type { ForceReason } from './force-advice.ts';
 
 /** Trailing metadata with the stable reason. */
 export const reasonKey = 'lts-reason';

@@ -1,6 +1,6 @@
-import type { Reason } from './reasons.js';
-import { shareClass } from './share-class.js';
-import type { ForceReason } from './force-advice.js';
+import type { Reason } from './reasons.ts';
+import { shareClass } from './share-class.ts';
+import type { ForceReason } from './force-advice.ts';
 
 /** Options of an LtsError. */
 export interface LtsErrorOptions {

@@ -1,5 +1,5 @@
 import type { ServiceError } from '@grpc/grpc-js';
-import { LtsError } from './lts-error.js';
+import { LtsError } from './lts-error.ts';
 
 const httpStatus = /^Received HTTP status code (\d{3})/;
 /** The messages with which gRPC servers and proxies refuse a message above their size limit. */

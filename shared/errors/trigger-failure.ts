@@ -1,6 +1,6 @@
 import { status } from '@grpc/grpc-js';
-import { LtsError } from './lts-error.js';
-import { reasons } from './reasons.js';
+import { LtsError } from './lts-error.ts';
+import { reasons } from './reasons.ts';
 
 /** Statuses that do not rule out a run. A server that is unavailable now may have stored an earlier try. */
 const unknownOutcomes = new Set([status.UNAVAILABLE, status.DEADLINE_EXCEEDED, status.CANCELLED, status.INTERNAL]);

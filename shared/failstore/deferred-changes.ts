@@ -1,6 +1,6 @@
 import type Database from 'better-sqlite3';
-import { whyFull } from '../disk/why-full.js';
-import { fullDiskError, isDiskFull } from './entries-db.js';
+import { whyFull } from '../disk/why-full.ts';
+import { fullDiskError, isDiskFull } from './entries-db.ts';
 
 /**
  * Changes of a FailStore for which its disk has no room, such as the deletion of entries that were sent. They wait in an

@@ -1,11 +1,11 @@
 import { existsSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import type Database from 'better-sqlite3';
-import { noSpaceReason, recogniseFullDisk } from '../disk/why-full.js';
-import { LtsError, messageOf } from '../errors/lts-error.js';
-import type { Logger } from '../log/logger.js';
-import { sqlite } from './native-build.js';
-import { makeDatabasePrivate } from '../disk/private-files.js';
+import { noSpaceReason, recogniseFullDisk } from '../disk/why-full.ts';
+import { LtsError, messageOf } from '../errors/lts-error.ts';
+import type { Logger } from '../log/logger.ts';
+import { sqlite } from './native-build.ts';
+import { makeDatabasePrivate } from '../disk/private-files.ts';
 
 /** The application id "LTSF", which identifies FailStore files among SQLite files. */
 const applicationId = 0x4c545346;

@@ -1,4 +1,4 @@
-import type { QueuePlace } from '../grpc/pages.js';
+import type { QueuePlace } from '../grpc/pages.ts';
 
 /** An entry to store. */
 export interface NewEntry {

@@ -1,13 +1,13 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import type Database from 'better-sqlite3';
-import { LtsError } from '../errors/lts-error.js';
-import type { Logger } from '../log/logger.js';
-import type { Clock } from '../time/clock.js';
-import { DeferredChanges } from './deferred-changes.js';
-import { isCorruptionError, openEntries, setAside, toStoreError } from './entries-db.js';
-import type { EntryInfo, EntryTry, FailStoreCounts, ListOptions, NewEntry, OrderKeyOf, StoredEntry } from './entry.js';
-import { queueStart, seqAfter } from '../grpc/pages.js';
+import { LtsError } from '../errors/lts-error.ts';
+import type { Logger } from '../log/logger.ts';
+import type { Clock } from '../time/clock.ts';
+import { DeferredChanges } from './deferred-changes.ts';
+import { isCorruptionError, openEntries, setAside, toStoreError } from './entries-db.ts';
+import type { EntryInfo, EntryTry, FailStoreCounts, ListOptions, NewEntry, OrderKeyOf, StoredEntry } from './entry.ts';
+import { queueStart, seqAfter } from '../grpc/pages.ts';
 
 /** Approximate cost of an entry besides its body: row and indexes. */
 const overheadBytes = 300;

@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import Database from 'better-sqlite3';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { LtsError } from '../errors/lts-error.js';
-import { newId } from '../ids.js';
-import { silentLogger } from '../log/logger.js';
-import type { NewEntry } from './entry.js';
-import { type FailStore, openFailStore } from './fail-store.js';
+import { LtsError } from '../errors/lts-error.ts';
+import { newId } from '../ids.ts';
+import { silentLogger } from '../log/logger.ts';
+import type { NewEntry } from './entry.ts';
+import { type FailStore, openFailStore } from './fail-store.ts';
 
 let dir: string;
 const stores: FailStore[] = [];

@@ -1,18 +1,18 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { whyFull } from '../disk/why-full.js';
-import { LtsError, messageOf, toLtsError } from '../errors/lts-error.js';
-import type { Logger } from '../log/logger.js';
-import { type Clock, systemClock } from '../time/clock.js';
-import { fullDiskError, isDiskFull } from './entries-db.js';
-import type { EntryInfo, EntryTry, FailStoreCounts, ListOptions, NewEntry, OrderKeyOf, StoredEntry } from './entry.js';
-import { FailStoreFile, type FailStoreFileOptions } from './fail-store-file.js';
-import { type FolderIdentity, readIdentity, sameNames, type StoreScope, writeIdentity } from './folder-identity.js';
-import { requireLocalDisk } from './local-disk.js';
-import { type OwnerLock, requireWritable, takeOwnerLock } from './owner-lock.js';
-import { TakeOver, type TakeOverLocation, type TakeOverStep } from './take-over.js';
-import { UnopenedStore } from './unopened-store.js';
-import { makePrivateFolder } from '../disk/private-files.js';
+import { whyFull } from '../disk/why-full.ts';
+import { LtsError, messageOf, toLtsError } from '../errors/lts-error.ts';
+import type { Logger } from '../log/logger.ts';
+import { type Clock, systemClock } from '../time/clock.ts';
+import { fullDiskError, isDiskFull } from './entries-db.ts';
+import type { EntryInfo, EntryTry, FailStoreCounts, ListOptions, NewEntry, OrderKeyOf, StoredEntry } from './entry.ts';
+import { FailStoreFile, type FailStoreFileOptions } from './fail-store-file.ts';
+import { type FolderIdentity, readIdentity, sameNames, type StoreScope, writeIdentity } from './folder-identity.ts';
+import { requireLocalDisk } from './local-disk.ts';
+import { type OwnerLock, requireWritable, takeOwnerLock } from './owner-lock.ts';
+import { TakeOver, type TakeOverLocation, type TakeOverStep } from './take-over.ts';
+import { UnopenedStore } from './unopened-store.ts';
+import { makePrivateFolder } from '../disk/private-files.ts';
 
 /*
  * The FailStore: a queue on the local disk for entries that could not be sent.

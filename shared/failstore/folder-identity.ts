@@ -1,6 +1,6 @@
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { accessFor, inProcessHost } from '../grpc/in-process.js';
+import { accessFor, inProcessHost } from '../grpc/in-process.ts';
 
 /** Identifies the nodes that take over each other's stores: only those of the same scope do. */
 export interface StoreScope {

@@ -4,10 +4,10 @@ import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { newId } from '../ids.js';
-import { silentLogger } from '../log/logger.js';
-import { type FailStore, openFailStore } from './fail-store.js';
-import { takeOwnerLock } from './owner-lock.js';
+import { newId } from '../ids.ts';
+import { silentLogger } from '../log/logger.ts';
+import { type FailStore, openFailStore } from './fail-store.ts';
+import { takeOwnerLock } from './owner-lock.ts';
 
 const fsCalls = ['mkdirSync', 'existsSync', 'statSync', 'accessSync', 'readdirSync', 'statfsSync'] as const;
 

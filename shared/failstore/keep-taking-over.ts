@@ -1,5 +1,5 @@
-import type { Clock, Timer } from '../time/clock.js';
-import type { FailStore } from './fail-store.js';
+import type { Clock, Timer } from '../time/clock.ts';
+import type { FailStore } from './fail-store.ts';
 
 /** Delay of the first poll in milliseconds. Later ones follow at the interval below. */
 const firstPollDelayMs = 1_000;

@@ -4,10 +4,10 @@ import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from 'vitest';
-import { newId } from '../ids.js';
-import { silentLogger } from '../log/logger.js';
-import { type FailStore, openFailStore } from './fail-store.js';
-import type { StoreScope } from './folder-identity.js';
+import { newId } from '../ids.ts';
+import { silentLogger } from '../log/logger.ts';
+import { type FailStore, openFailStore } from './fail-store.ts';
+import type { StoreScope } from './folder-identity.ts';
 
 /** A network file system cannot be had here: folders whose name says so are told to lie on one. */
 beforeAll(() => {

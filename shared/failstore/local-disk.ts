@@ -1,5 +1,5 @@
-import { networkDiskOf } from '../disk/network-disk.js';
-import { LtsError } from '../errors/lts-error.js';
+import { networkDiskOf } from '../disk/network-disk.ts';
+import { LtsError } from '../errors/lts-error.ts';
 
 /** Throws CONFIG_INVALID for a folder on a network file system. */
 export function requireLocalDisk(folder: string): void {

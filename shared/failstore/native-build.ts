@@ -1,5 +1,5 @@
 import type Database from 'better-sqlite3';
-import { LtsError, messageOf } from '../errors/lts-error.js';
+import { LtsError, messageOf } from '../errors/lts-error.ts';
 import { isBundled, loadSqlite } from '../on-demand.cjs';
 
 /** Loads better-sqlite3 on first use, because a client without a FailStore never needs it. Throws STORE_FAILED. */

@@ -3,11 +3,11 @@ import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { newId } from '../ids.js';
-import { silentLogger } from '../log/logger.js';
-import { openFailStore } from './fail-store.js';
-import { requireNativeBuild } from './native-build.js';
-import { requireWritable } from './owner-lock.js';
+import { newId } from '../ids.ts';
+import { silentLogger } from '../log/logger.ts';
+import { openFailStore } from './fail-store.ts';
+import { requireNativeBuild } from './native-build.ts';
+import { requireWritable } from './owner-lock.ts';
 
 /** Tests may run as root, who may write everything: files of others are those whose names say so. */
 function refuse(code: string): void {

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import Database from 'better-sqlite3';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { takeOwnerLock } from './owner-lock.js';
+import { takeOwnerLock } from './owner-lock.ts';
 
 let dir: string;
 beforeEach(() => {

@@ -1,9 +1,9 @@
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type Database from 'better-sqlite3';
-import { whyNotWritable } from '../disk/writable.js';
-import { LtsError, messageOf } from '../errors/lts-error.js';
-import { requireNativeBuild, sqlite } from './native-build.js';
+import { whyNotWritable } from '../disk/writable.ts';
+import { LtsError, messageOf } from '../errors/lts-error.ts';
+import { requireNativeBuild, sqlite } from './native-build.ts';
 
 /** The exclusive lock of a folder, held until it is released or this process ends. */
 export interface OwnerLock {

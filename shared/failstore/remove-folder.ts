@@ -1,8 +1,8 @@
 /* Removes emptied FailStore folders, so that a kill at any moment leaves nothing behind for good. */
 import { readdirSync, renameSync, rmdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { newId } from '../ids.js';
-import { identityFile } from './folder-identity.js';
+import { newId } from '../ids.ts';
+import { identityFile } from './folder-identity.ts';
 
 /** Marks a folder that is being deleted. The folders of nodes have URL-encoded names, so none ends like this. */
 const emptiedSuffix = '=emptied';

@@ -4,11 +4,11 @@ import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { newId } from '../ids.js';
-import { silentLogger } from '../log/logger.js';
-import { systemClock } from '../time/clock.js';
-import { FailStoreFile } from './fail-store-file.js';
-import { type FailStore, openFailStore } from './fail-store.js';
+import { newId } from '../ids.ts';
+import { silentLogger } from '../log/logger.ts';
+import { systemClock } from '../time/clock.ts';
+import { FailStoreFile } from './fail-store-file.ts';
+import { type FailStore, openFailStore } from './fail-store.ts';
 
 let dir: string;
 const stores: FailStore[] = [];

@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import Database from 'better-sqlite3';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { eventually } from '../../test/kit/eventually.js';
-import { newId } from '../ids.js';
-import { type Logger, silentLogger } from '../log/logger.js';
-import type { StoredEntry } from './entry.js';
-import { type FailStore, openFailStore } from './fail-store.js';
-import type { StoreScope } from './folder-identity.js';
+import { eventually } from '../../test/kit/eventually.ts';
+import { newId } from '../ids.ts';
+import { type Logger, silentLogger } from '../log/logger.ts';
+import type { StoredEntry } from './entry.ts';
+import { type FailStore, openFailStore } from './fail-store.ts';
+import type { StoreScope } from './folder-identity.ts';
 
 const scope: StoreScope = { kind: 'job-client', cluster: 'c', nodeGroup: '', endpoints: ['127.0.0.1:7401'] };
 

@@ -1,16 +1,16 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { toLtsError } from '../errors/lts-error.js';
-import { isId } from '../ids.js';
-import type { Logger } from '../log/logger.js';
-import { systemClock } from '../time/clock.js';
-import { countEntries } from './entries-db.js';
-import type { StoredEntry } from './entry.js';
-import { FailStoreFile } from './fail-store-file.js';
-import { readIdentity, sameNames, sameScope, type StoreScope } from './folder-identity.js';
-import { requireLocalDisk } from './local-disk.js';
-import { type OwnerLock, takeOwnerLock } from './owner-lock.js';
-import { finishRemoval, removeFolder } from './remove-folder.js';
+import { toLtsError } from '../errors/lts-error.ts';
+import { isId } from '../ids.ts';
+import type { Logger } from '../log/logger.ts';
+import { systemClock } from '../time/clock.ts';
+import { countEntries } from './entries-db.ts';
+import type { StoredEntry } from './entry.ts';
+import { FailStoreFile } from './fail-store-file.ts';
+import { readIdentity, sameNames, sameScope, type StoreScope } from './folder-identity.ts';
+import { requireLocalDisk } from './local-disk.ts';
+import { type OwnerLock, takeOwnerLock } from './owner-lock.ts';
+import { finishRemoval, removeFolder } from './remove-folder.ts';
 
 /** The location of the folders of dead processes. */
 export interface TakeOverLocation {

@@ -1,6 +1,6 @@
-import type { EntryInfo, EntryTry, FailStoreCounts, ListOptions, NewEntry, StoredEntry } from './entry.js';
-import type { FailStore } from './fail-store.js';
-import type { TakeOverStep } from './take-over.js';
+import type { EntryInfo, EntryTry, FailStoreCounts, ListOptions, NewEntry, StoredEntry } from './entry.ts';
+import type { FailStore } from './fail-store.ts';
+import type { TakeOverStep } from './take-over.ts';
 
 const noCounts: FailStoreCounts = { entries: 0, dead: 0, bytes: 0 };
 const noPredecessors: readonly string[] = [];

@@ -6,12 +6,12 @@ import {
   type ClientOptions,
   credentials,
 } from '@grpc/grpc-js';
-import { channelAccess, serverName, tlsOnly } from '../access/access.js';
-import { systemClock } from '../time/clock.js';
-import { CheckedChannel } from './checked-channel.js';
-import { inProcessPeers, isInProcess } from './in-process.js';
-import { refusedCall } from './in-process-server.js';
-import { clientOptions, ownConnectionOptions } from './options.js';
+import { channelAccess, serverName, tlsOnly } from '../access/access.ts';
+import { systemClock } from '../time/clock.ts';
+import { CheckedChannel } from './checked-channel.ts';
+import { inProcessPeers, isInProcess } from './in-process.ts';
+import { refusedCall } from './in-process-server.ts';
+import { clientOptions, ownConnectionOptions } from './options.ts';
 
 type ClientClass<C> = new (address: string, channel: ChannelCredentials, options: ClientOptions) => C;
 

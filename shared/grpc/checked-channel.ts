@@ -1,11 +1,11 @@
 import { Channel, type ChannelInterface, status, type StatusObject } from '@grpc/grpc-js';
-import { reasonKey, toGrpcStatus } from '../errors/grpc-status.js';
-import { LtsError } from '../errors/lts-error.js';
-import { isHttpAnswer } from '../errors/proxy-answer.js';
-import { protocol } from '../protocol.js';
-import { version } from '../version.js';
-import { methodNamed } from './contract.js';
-import { pathOf } from './methods.js';
+import { reasonKey, toGrpcStatus } from '../errors/grpc-status.ts';
+import { LtsError } from '../errors/lts-error.ts';
+import { isHttpAnswer } from '../errors/proxy-answer.ts';
+import { protocol } from '../protocol.ts';
+import { version } from '../version.ts';
+import { methodNamed } from './contract.ts';
+import { pathOf } from './methods.ts';
 
 type Call = ReturnType<ChannelInterface['createCall']>;
 type CallArguments = Parameters<ChannelInterface['createCall']>;

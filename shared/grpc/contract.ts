@@ -1,11 +1,11 @@
 import { makeClientConstructor, type MethodDefinition, type ServiceDefinition } from '@grpc/grpc-js';
 import protobuf from 'protobufjs';
 import type { Type } from 'protobufjs';
-import { LtsError } from '../errors/lts-error.js';
-import { refuseUnknown, unknownField } from '../job/unknown-field.js';
-import { type HotCodec, hotCodecs } from './codecs/hot-codecs.js';
-import { contractJson } from './generated/contract-json.js';
-import type { Contract, MethodName, ServiceName } from './methods.js';
+import { LtsError } from '../errors/lts-error.ts';
+import { refuseUnknown, unknownField } from '../job/unknown-field.ts';
+import { type HotCodec, hotCodecs } from './codecs/hot-codecs.ts';
+import { contractJson } from './generated/contract-json.ts';
+import type { Contract, MethodName, ServiceName } from './methods.ts';
 
 /** The same options as in deploy/generate.mjs, so that values have the generated types. */
 const options: protobuf.IConversionOptions = { longs: Number, enums: String, defaults: true, oneofs: true };

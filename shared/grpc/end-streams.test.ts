@@ -1,10 +1,10 @@
 import { Duplex } from 'node:stream';
 import { expect, it } from 'vitest';
-import { VirtualClock } from '../../test/kit/virtual-clock.js';
-import { newId } from '../ids.js';
-import { silentLogger } from '../log/logger.js';
-import { EndStreams } from './end-streams.js';
-import type { RunSource } from './watch-run.js';
+import { VirtualClock } from '../../test/kit/virtual-clock.ts';
+import { newId } from '../ids.ts';
+import { silentLogger } from '../log/logger.ts';
+import { EndStreams } from './end-streams.ts';
+import type { RunSource } from './watch-run.ts';
 
 /** Asks for 120 large results over a link of 1 Mbit/s. Returns the errors, and the number of results that arrive. */
 async function readSlowly(before?: (streams: EndStreams) => void): Promise<[string[], number]> {

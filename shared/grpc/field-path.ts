@@ -1,5 +1,5 @@
-import { rpcAt } from '../access/rpc-table.js';
-import { typesOf } from './contract.js';
+import { rpcAt } from '../access/rpc-table.ts';
+import { typesOf } from './contract.ts';
 
 /**
  * Returns the path of a field from the root of the request of a call. Checks name the fields of a job, or of another message

@@ -1,7 +1,7 @@
 import { type ClientDuplexStream, Metadata, status, type StatusObject } from '@grpc/grpc-js';
-import { mayBeStoredKey, ownerKey, reasonKey } from '../errors/grpc-status.js';
-import type { SubmitError__Output } from './generated/lts/v1/SubmitError.js';
-import type { Clock, Timer } from '../time/clock.js';
+import { mayBeStoredKey, ownerKey, reasonKey } from '../errors/grpc-status.ts';
+import type { SubmitError__Output } from './generated/lts/v1/SubmitError.ts';
+import type { Clock, Timer } from '../time/clock.ts';
 
 /** Time without batches after which a call is ended. An open one keeps the process alive. */
 const idleMs = 2_000;

@@ -1,12 +1,12 @@
 import { EventEmitter } from 'node:events';
 import { status } from '@grpc/grpc-js';
 import { expect, it } from 'vitest';
-import { CallerLimits } from '../access/caller-limits.js';
-import { Rights } from '../access/rights.js';
-import { LtsError } from '../errors/lts-error.js';
-import { silentLogger } from '../log/logger.js';
-import { systemClock } from '../time/clock.js';
-import { createHandlers } from './handlers.js';
+import { CallerLimits } from '../access/caller-limits.ts';
+import { Rights } from '../access/rights.ts';
+import { LtsError } from '../errors/lts-error.ts';
+import { silentLogger } from '../log/logger.ts';
+import { systemClock } from '../time/clock.ts';
+import { createHandlers } from './handlers.ts';
 
 it('refuses a call of any kind before it is handled when its caller is not authorized', async () => {
   const handled: string[] = [];

@@ -1,19 +1,19 @@
 import type { sendUnaryData, ServerDuplexStream, ServerUnaryCall, ServerWritableStream } from '@grpc/grpc-js';
-import { ownerKey, toGrpcStatus } from '../errors/grpc-status.js';
-import type { CallerLimits } from '../access/caller-limits.js';
-import { type Caller, recordCaller } from '../access/caller.js';
-import { jobsIn } from '../access/call-records.js';
-import { type GroupGuard, onStreamRefused } from '../access/group-guard.js';
-import type { Rpc } from '../access/rpc-row.js';
-import { rpcAt } from '../access/rpc-table.js';
-import { LtsError, toLtsError } from '../errors/lts-error.js';
-import type { Logger } from '../log/logger.js';
-import { systemClock } from '../time/clock.js';
-import { every } from '../time/every.js';
-import { afterPause } from '../time/process-pause.js';
-import { requireReadable } from './contract.js';
-import { pathInRequest } from './field-path.js';
-import { expandRequest, type ShortRequestDeps } from './short-requests.js';
+import { ownerKey, toGrpcStatus } from '../errors/grpc-status.ts';
+import type { CallerLimits } from '../access/caller-limits.ts';
+import { type Caller, recordCaller } from '../access/caller.ts';
+import { jobsIn } from '../access/call-records.ts';
+import { type GroupGuard, onStreamRefused } from '../access/group-guard.ts';
+import type { Rpc } from '../access/rpc-row.ts';
+import { rpcAt } from '../access/rpc-table.ts';
+import { LtsError, toLtsError } from '../errors/lts-error.ts';
+import type { Logger } from '../log/logger.ts';
+import { systemClock } from '../time/clock.ts';
+import { every } from '../time/every.ts';
+import { afterPause } from '../time/process-pause.ts';
+import { requireReadable } from './contract.ts';
+import { pathInRequest } from './field-path.ts';
+import { expandRequest, type ShortRequestDeps } from './short-requests.ts';
 
 /** Turns functions that return or throw into gRPC handlers; nothing that they throw escapes or leaks. */
 export interface Handlers {

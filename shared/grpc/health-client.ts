@@ -1,8 +1,8 @@
 import { Client, type MethodDefinition } from '@grpc/grpc-js';
 import { service } from 'grpc-health-check';
-import { fromGrpcError } from '../errors/grpc-status.js';
-import { openClient } from './channel.js';
-import { unreadyHeader } from './health.js';
+import { fromGrpcError } from '../errors/grpc-status.ts';
+import { openClient } from './channel.ts';
+import { unreadyHeader } from './health.ts';
 
 const check = service['Check'] as MethodDefinition<{ service: string }, { status: string }>;
 

@@ -6,11 +6,11 @@ import {
   type StatusObject,
   type UntypedServiceImplementation,
 } from '@grpc/grpc-js';
-import { fromGrpcError } from '../errors/grpc-status.js';
-import { LtsError } from '../errors/lts-error.js';
-import type { Clock } from '../time/clock.js';
-import { inProcessHost, type InProcessPeer, inProcessPeers } from './in-process.js';
-import { type Method, ServerEnd, type ToClient, type ToServer } from './server-end.js';
+import { fromGrpcError } from '../errors/grpc-status.ts';
+import { LtsError } from '../errors/lts-error.ts';
+import type { Clock } from '../time/clock.ts';
+import { inProcessHost, type InProcessPeer, inProcessPeers } from './in-process.ts';
+import { type Method, ServerEnd, type ToClient, type ToServer } from './server-end.ts';
 
 type Call = ReturnType<InProcessPeer['createCall']>;
 type Listener = Parameters<Call['start']>[1];

@@ -1,5 +1,5 @@
 import type { ChannelInterface } from '@grpc/grpc-js';
-import { type Clock, systemClock } from '../time/clock.js';
+import { type Clock, systemClock } from '../time/clock.ts';
 
 /** Host name of the servers in this process. No resolver knows names under .invalid (RFC 6761). */
 export const inProcessHost = 'in-process.invalid';

@@ -1,13 +1,13 @@
 import { type AddressInfo, createServer as createNetServer } from 'node:net';
 import { logVerbosity, Server, ServerCredentials, setLogVerbosity } from '@grpc/grpc-js';
-import type { Address } from '../config/address.js';
-import { LtsError } from '../errors/lts-error.js';
-import { type Logger, silentLogger } from '../log/logger.js';
-import { type Clock, systemClock } from '../time/clock.js';
-import { serverOptions } from './options.js';
-import { listenForBoth, stopAccepting } from './plain-text.js';
-import { addProtocolService } from './protocol-service.js';
-import { widenWindows } from './server-windows.js';
+import type { Address } from '../config/address.ts';
+import { LtsError } from '../errors/lts-error.ts';
+import { type Logger, silentLogger } from '../log/logger.ts';
+import { type Clock, systemClock } from '../time/clock.ts';
+import { serverOptions } from './options.ts';
+import { listenForBoth, stopAccepting } from './plain-text.ts';
+import { addProtocolService } from './protocol-service.ts';
+import { widenWindows } from './server-windows.ts';
 
 /** A server with the options and the protocol check that every server here has. */
 export function createServer(log: Logger = silentLogger): Server {

@@ -1,17 +1,17 @@
 import type { MethodDefinition } from '@grpc/proto-loader';
-import type { ProtoGrpcType as AdminProto } from './generated/admin_service.js';
-import type { ProtoGrpcType as AlertProto } from './generated/alert_service.js';
-import type { ProtoGrpcType as CatalogProto } from './generated/catalog_service.js';
-import type { ProtoGrpcType as ClusterProto } from './generated/cluster_service.js';
-import type { ProtoGrpcType as FailStoreProto } from './generated/fail_store_service.js';
-import type { ProtoGrpcType as FeedbackProto } from './generated/feedback_service.js';
-import type { ProtoGrpcType as JobProto } from './generated/job_service.js';
-import type { ProtoGrpcType as ProtocolProto } from './generated/protocol_service.js';
-import type { ProtoGrpcType as ScheduleProto } from './generated/schedule_service.js';
-import type { ProtoGrpcType as StatisticsProto } from './generated/statistics_service.js';
-import type { ProtoGrpcType as TaskProto } from './generated/task_service.js';
-import type { ProtoGrpcType as UserProto } from './generated/user_service.js';
-import type { ProtoGrpcType as WorkerProto } from './generated/worker_service.js';
+import type { ProtoGrpcType as AdminProto } from './generated/admin_service.ts';
+import type { ProtoGrpcType as AlertProto } from './generated/alert_service.ts';
+import type { ProtoGrpcType as CatalogProto } from './generated/catalog_service.ts';
+import type { ProtoGrpcType as ClusterProto } from './generated/cluster_service.ts';
+import type { ProtoGrpcType as FailStoreProto } from './generated/fail_store_service.ts';
+import type { ProtoGrpcType as FeedbackProto } from './generated/feedback_service.ts';
+import type { ProtoGrpcType as JobProto } from './generated/job_service.ts';
+import type { ProtoGrpcType as ProtocolProto } from './generated/protocol_service.ts';
+import type { ProtoGrpcType as ScheduleProto } from './generated/schedule_service.ts';
+import type { ProtoGrpcType as StatisticsProto } from './generated/statistics_service.ts';
+import type { ProtoGrpcType as TaskProto } from './generated/task_service.ts';
+import type { ProtoGrpcType as UserProto } from './generated/user_service.ts';
+import type { ProtoGrpcType as WorkerProto } from './generated/worker_service.ts';
 
 /*
  * The methods of the contract as types, by names such as 'AdminService/ListQueues'.

@@ -3,10 +3,10 @@ import dns from 'node:dns';
 import { Client, credentials, type MethodDefinition, type Server } from '@grpc/grpc-js';
 import { service } from 'grpc-health-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { systemClock } from '../time/clock.js';
-import { Health } from './health.js';
-import { createServer, listen } from './listen.js';
-import { clientOptions } from './options.js';
+import { systemClock } from '../time/clock.ts';
+import { Health } from './health.ts';
+import { createServer, listen } from './listen.ts';
+import { clientOptions } from './options.ts';
 
 const servers: Server[] = [];
 afterEach(() => {

@@ -1,8 +1,8 @@
 import type { Socket } from 'node:net';
 import type { SecureContext } from 'node:tls';
 import { ChannelCredentials, Client, credentials, type experimental } from '@grpc/grpc-js';
-import { formatAddress } from '../config/address.js';
-import { ownConnectionOptions } from './options.js';
+import { formatAddress } from '../config/address.ts';
+import { ownConnectionOptions } from './options.ts';
 
 /** An external server whose name is already resolved. */
 export interface OutsideServer {

@@ -1,6 +1,6 @@
 /** Sizes and tokens of the pages of lists. */
-import { invalidField } from '../errors/lts-error.js';
-import { quoted } from '../errors/quoted.js';
+import { invalidField } from '../errors/lts-error.ts';
+import { quoted } from '../errors/quoted.ts';
 
 /** Returns the size of a page, or another amount that `field` asks for, lowered to the maximum. Throws INVALID_ARGUMENT. */
 export function pageSize(asked: number, usual: number, max: number, field = 'page_size'): number {

@@ -8,12 +8,12 @@ import {
   ServerInterceptingCall,
   type ServerInterceptor,
 } from '@grpc/grpc-js';
-import { callerKey } from '../access/passed-caller.js';
-import type { Logger } from '../log/logger.js';
-import { type Clock, systemClock } from '../time/clock.js';
-import { every } from '../time/every.js';
-import type { Authorize } from './handlers.js';
-import { helloTimeoutMs } from './options.js';
+import { callerKey } from '../access/passed-caller.ts';
+import type { Logger } from '../log/logger.ts';
+import { type Clock, systemClock } from '../time/clock.ts';
+import { every } from '../time/every.ts';
+import type { Authorize } from './handlers.ts';
+import { helloTimeoutMs } from './options.ts';
 
 /*
  * A port that accepts plain text beside TLS, for the time in which the callers of a running cluster change from one to

@@ -1,10 +1,10 @@
 import type { Server } from '@grpc/grpc-js';
-import { LtsError } from '../errors/lts-error.js';
-import type { Logger } from '../log/logger.js';
-import { protocol } from '../protocol.js';
-import { contract } from './contract.js';
-import { createHandlers } from './handlers.js';
-import type { ReceivedOf } from './methods.js';
+import { LtsError } from '../errors/lts-error.ts';
+import type { Logger } from '../log/logger.ts';
+import { protocol } from '../protocol.ts';
+import { contract } from './contract.ts';
+import { createHandlers } from './handlers.ts';
+import type { ReceivedOf } from './methods.ts';
 
 /** Serves ProtocolService. Like a health check, it needs no token, counts for no limit, and is not audited. */
 export function addProtocolService(server: Pick<Server, 'addService'>, log: Logger): void {

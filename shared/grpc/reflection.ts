@@ -5,8 +5,8 @@ import { ReflectionService } from '@grpc/reflection';
 import type { PackageDefinition } from '@grpc/proto-loader';
 import type protobuf from 'protobufjs';
 import descriptorModule from 'protobufjs/ext/descriptor/index.js';
-import { packageRoot } from '../package-root.js';
-import { detailTypes } from '../errors/status-details.js';
+import { packageRoot } from '../package-root.ts';
+import { detailTypes } from '../errors/status-details.ts';
 
 /** The module's own typings do not name the two types that it exports at run time. */
 const descriptor = descriptorModule as unknown as {

@@ -1,8 +1,8 @@
 import type { Server, UntypedHandleCall } from '@grpc/grpc-js';
-import { LtsError } from '../errors/lts-error.js';
-import { contract } from './contract.js';
-import type { Handlers } from './handlers.js';
-import type { ServiceName } from './methods.js';
+import { LtsError } from '../errors/lts-error.ts';
+import { contract } from './contract.ts';
+import type { Handlers } from './handlers.ts';
+import type { ServiceName } from './methods.ts';
 
 const passThrough = (bytes: Buffer): Buffer => bytes;
 

@@ -1,6 +1,6 @@
 import type { Http2Server, ServerOptions } from 'node:http2';
-import type { Logger } from '../log/logger.js';
-import { windowBytes } from './options.js';
+import type { Logger } from '../log/logger.ts';
+import { windowBytes } from './options.ts';
 
 /** The private members of grpc-js's Server, which has no option for its windows. */
 interface ServerInternals {

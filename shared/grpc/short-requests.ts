@@ -1,15 +1,15 @@
 /** Completes the short forms of requests, before the access checks: short jobs, and a run that is named by its id alone. */
-import type { Caller } from '../access/caller.js';
-import { requireRunGroup } from '../access/group-guard.js';
-import { type Message, type Rpc, textIn } from '../access/rpc-row.js';
-import { rpcAt } from '../access/rpc-table.js';
-import type { GroupOf } from '../access/submit-guard.js';
-import { LtsError } from '../errors/lts-error.js';
-import { isId } from '../ids.js';
-import { refuse } from '../job/field-checks.js';
-import { expandJob } from '../job/short/expand-job.js';
-import { mapField } from './codecs/job-codec.js';
-import { bytesOfRequest, methodNamed, requireReadable, typesOf } from './contract.js';
+import type { Caller } from '../access/caller.ts';
+import { requireRunGroup } from '../access/group-guard.ts';
+import { type Message, type Rpc, textIn } from '../access/rpc-row.ts';
+import { rpcAt } from '../access/rpc-table.ts';
+import type { GroupOf } from '../access/submit-guard.ts';
+import { LtsError } from '../errors/lts-error.ts';
+import { isId } from '../ids.ts';
+import { refuse } from '../job/field-checks.ts';
+import { expandJob } from '../job/short/expand-job.ts';
+import { mapField } from './codecs/job-codec.ts';
+import { bytesOfRequest, methodNamed, requireReadable, typesOf } from './contract.ts';
 
 /** A message, or its bytes where a gateway passes it on. */
 type Request = Message | Buffer;

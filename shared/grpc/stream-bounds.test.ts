@@ -1,20 +1,20 @@
 import { once } from 'node:events';
 import type { Server, ServerDuplexStream } from '@grpc/grpc-js';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { eventually } from '../../test/kit/eventually.js';
-import { newId } from '../ids.js';
-import { silentLogger } from '../log/logger.js';
-import { systemClock } from '../time/clock.js';
-import { openStreamClient } from './channel.js';
-import { contract, rawContract } from './contract.js';
-import { EndStreams } from './end-streams.js';
-import type { AdminServiceClient } from './generated/lts/v1/AdminService.js';
-import type { AwaitedRun__Output } from './generated/lts/v1/AwaitedRun.js';
-import type { WatchEndsResponse__Output } from './generated/lts/v1/WatchEndsResponse.js';
-import { createHandlers } from './handlers.js';
-import { createServer, listen } from './listen.js';
-import { SubmitStreams } from './submit-streams.js';
-import type { RunSource } from './watch-run.js';
+import { eventually } from '../../test/kit/eventually.ts';
+import { newId } from '../ids.ts';
+import { silentLogger } from '../log/logger.ts';
+import { systemClock } from '../time/clock.ts';
+import { openStreamClient } from './channel.ts';
+import { contract, rawContract } from './contract.ts';
+import { EndStreams } from './end-streams.ts';
+import type { AdminServiceClient } from './generated/lts/v1/AdminService.ts';
+import type { AwaitedRun__Output } from './generated/lts/v1/AwaitedRun.ts';
+import type { WatchEndsResponse__Output } from './generated/lts/v1/WatchEndsResponse.ts';
+import { createHandlers } from './handlers.ts';
+import { createServer, listen } from './listen.ts';
+import { SubmitStreams } from './submit-streams.ts';
+import type { RunSource } from './watch-run.ts';
 
 type Duplex = ServerDuplexStream<unknown, unknown>;
 

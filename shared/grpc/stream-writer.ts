@@ -1,5 +1,5 @@
-import { LtsError } from '../errors/lts-error.js';
-import { type Clock, systemClock, type Timer } from '../time/clock.js';
+import { LtsError } from '../errors/lts-error.ts';
+import { type Clock, systemClock, type Timer } from '../time/clock.ts';
 
 /** The writing half of a gRPC stream. */
 export interface Writable<T> {

@@ -1,7 +1,7 @@
-import { LtsError } from '../errors/lts-error.js';
-import { mayRepeat, type Reason, reasons } from '../errors/reasons.js';
-import type { SubmitResult, SubmitResult__Output } from './generated/lts/v1/SubmitResult.js';
-import { newSubmitResult } from './codecs/hot-codecs.js';
+import { LtsError } from '../errors/lts-error.ts';
+import { mayRepeat, type Reason, reasons } from '../errors/reasons.ts';
+import type { SubmitResult, SubmitResult__Output } from './generated/lts/v1/SubmitResult.ts';
+import { newSubmitResult } from './codecs/hot-codecs.ts';
 
 /** The wrong field of each job that this process has refused. */
 const wrongFields = new WeakMap<SubmitResult, string>();

@@ -6,15 +6,15 @@ import {
   type StatusObject,
   type UntypedHandleCall,
 } from '@grpc/grpc-js';
-import { ownerKey, reasonKey } from '../errors/grpc-status.js';
-import { LtsError } from '../errors/lts-error.js';
-import type { Raw } from './contract.js';
-import type { SubmitStreamRequest__Output } from './generated/lts/v1/SubmitStreamRequest.js';
-import type { SubmitError } from './generated/lts/v1/SubmitError.js';
-import type { SubmitResult } from './generated/lts/v1/SubmitResult.js';
-import type { Handlers, IncomingCall } from './handlers.js';
-import type { ReceivedOf } from './methods.js';
-import { requireAccepted } from './submit-refusal.js';
+import { ownerKey, reasonKey } from '../errors/grpc-status.ts';
+import { LtsError } from '../errors/lts-error.ts';
+import type { Raw } from './contract.ts';
+import type { SubmitStreamRequest__Output } from './generated/lts/v1/SubmitStreamRequest.ts';
+import type { SubmitError } from './generated/lts/v1/SubmitError.ts';
+import type { SubmitResult } from './generated/lts/v1/SubmitResult.ts';
+import type { Handlers, IncomingCall } from './handlers.ts';
+import type { ReceivedOf } from './methods.ts';
+import { requireAccepted } from './submit-refusal.ts';
 
 /** Maximum concurrent batches of a stream. Further ones wait in the connection. */
 const maxConcurrentBatches = 64;

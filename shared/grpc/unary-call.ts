@@ -1,6 +1,6 @@
 import { type Client, type ClientUnaryCall, Metadata } from '@grpc/grpc-js';
-import { contract, methodNamed, rawContract } from './contract.js';
-import type { UnaryName } from './methods.js';
+import { contract, methodNamed, rawContract } from './contract.ts';
+import type { UnaryName } from './methods.ts';
 
 /** A call of a unary method. If the request is bytes, so is the response, and neither is read. */
 export interface UnaryCall {

@@ -1,6 +1,6 @@
 import type { ServerUnaryCall, UntypedHandleCall } from '@grpc/grpc-js';
-import type { Handlers } from './handlers.js';
-import type { ReceivedOf, ReplyOf, ServiceName, UnaryName } from './methods.js';
+import type { Handlers } from './handlers.ts';
+import type { ReceivedOf, ReplyOf, ServiceName, UnaryName } from './methods.ts';
 
 /** A function for each unary method of a service, so that a new method does not compile until it is served. */
 export type UnaryService<Service extends ServiceName, Except extends string = never> = {

@@ -1,8 +1,8 @@
-import { requireGroup } from '../access/group-guard.js';
-import { type LtsError, toLtsError } from '../errors/lts-error.js';
-import type { Timer } from '../time/clock.js';
-import type { AwaitedRun__Output } from './generated/lts/v1/AwaitedRun.js';
-import type { Instance } from './generated/lts/v1/Instance.js';
+import { requireGroup } from '../access/group-guard.ts';
+import { type LtsError, toLtsError } from '../errors/lts-error.ts';
+import type { Timer } from '../time/clock.ts';
+import type { AwaitedRun__Output } from './generated/lts/v1/AwaitedRun.ts';
+import type { Instance } from './generated/lts/v1/Instance.ts';
 
 type Done = (end: Instance | LtsError) => void;
 

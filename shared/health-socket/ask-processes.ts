@@ -1,10 +1,10 @@
 import { readdirSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
-import { messageOf } from '../errors/lts-error.js';
-import { type Clock, systemClock } from '../time/clock.js';
-import { parseSocketName } from './socket-path.js';
-import type { ProcessState } from './health-socket.js';
+import { messageOf } from '../errors/lts-error.ts';
+import { type Clock, systemClock } from '../time/clock.ts';
+import { parseSocketName } from './socket-path.ts';
+import type { ProcessState } from './health-socket.ts';
 
 /** The result of querying a process. */
 export type ProcessAnswer =

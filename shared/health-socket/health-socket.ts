@@ -2,11 +2,11 @@ import { randomBytes } from 'node:crypto';
 import { mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { makeDataFolder } from '../disk/data-folder.js';
-import type { Logger } from '../log/logger.js';
-import { reportToProbes } from '../probes/probe-reports.js';
-import { askSocket } from './ask-processes.js';
-import { socketFolder, socketName } from './socket-path.js';
+import { makeDataFolder } from '../disk/data-folder.ts';
+import type { Logger } from '../log/logger.ts';
+import { reportToProbes } from '../probes/probe-reports.ts';
+import { askSocket } from './ask-processes.ts';
+import { socketFolder, socketName } from './socket-path.ts';
 
 /** The state that a process reports. */
 export interface ProcessState {

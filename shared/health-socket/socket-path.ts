@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { hostname } from 'node:os';
 import { relative, resolve } from 'node:path';
-import { LtsError } from '../errors/lts-error.js';
+import { LtsError } from '../errors/lts-error.ts';
 
 /** Maximum length in bytes of a socket path on every system (macOS: 104 with the terminator). */
 const maxPathBytes = 103;

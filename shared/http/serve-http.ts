@@ -2,13 +2,13 @@ import { createServer, type RequestListener } from 'node:http';
 import { createServer as createTlsServer, type Server as TlsServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
-import type { LastGood } from '../access/last-good.js';
-import type { ServerTls } from '../access/server-access.js';
-import { type Address, formatAddress } from '../config/address.js';
-import { cannotListen } from '../grpc/listen.js';
-import type { Clock, Timer } from '../time/clock.js';
-import { withDeadline } from '../time/deadline.js';
-import { every } from '../time/every.js';
+import type { LastGood } from '../access/last-good.ts';
+import type { ServerTls } from '../access/server-access.ts';
+import { type Address, formatAddress } from '../config/address.ts';
+import { cannotListen } from '../grpc/listen.ts';
+import type { Clock, Timer } from '../time/clock.ts';
+import { withDeadline } from '../time/deadline.ts';
+import { every } from '../time/every.ts';
 
 /** A listening HTTP or HTTPS server. */
 export interface HttpServer {

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import type { Job } from '../grpc/generated/lts/v1/Job.js';
-import { encodeJob } from '../grpc/codecs/job-codec.js';
-import { checkBuiltIn, withoutSecrets } from './built-in-jobs.js';
-import { withSecretsOf } from './kept-values.js';
-import { checkJob } from './check-job.js';
-import { readJob } from './read-job.js';
-import { demandedCapabilities, withoutInspected } from './job-tree.js';
+import type { Job } from '../grpc/generated/lts/v1/Job.ts';
+import { encodeJob } from '../grpc/codecs/job-codec.ts';
+import { checkBuiltIn, withoutSecrets } from './built-in-jobs.ts';
+import { withSecretsOf } from './kept-values.ts';
+import { checkJob } from './check-job.ts';
+import { readJob } from './read-job.ts';
+import { demandedCapabilities, withoutInspected } from './job-tree.ts';
 
 const check = (job: Job): Job => checkJob({ task_id: 't', node_group: 'g', ...job });
 

@@ -1,8 +1,8 @@
-import type { Job, Job__Output } from '../grpc/generated/lts/v1/Job.js';
-import { isBareReference } from '../secrets/references.js';
-import { withJobs } from '../workflow/with-jobs.js';
-import { type FieldCheck, flag, listOf, matching, message, milliseconds, refuse, whole } from './field-checks.js';
-import { hiddenValue } from './hidden-value.js';
+import type { Job, Job__Output } from '../grpc/generated/lts/v1/Job.ts';
+import { isBareReference } from '../secrets/references.ts';
+import { withJobs } from '../workflow/with-jobs.ts';
+import { type FieldCheck, flag, listOf, matching, message, milliseconds, refuse, whole } from './field-checks.ts';
+import { hiddenValue } from './hidden-value.ts';
 
 /** The fields of built-in jobs, which need no user code, with the job type that each requires. */
 export const builtInTypes = {

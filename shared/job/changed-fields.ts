@@ -1,5 +1,5 @@
-import type { Workflow } from '../grpc/generated/lts/v1/Workflow.js';
-import { givenFields, submissionFields } from './given-fields.js';
+import type { Workflow } from '../grpc/generated/lts/v1/Workflow.ts';
+import { givenFields, submissionFields } from './given-fields.ts';
 
 /** A field that differs between two definitions of a job, as texts. An empty text means that it is not set. */
 export interface ChangedField {

@@ -1,6 +1,6 @@
-import type { Job } from '../grpc/generated/lts/v1/Job.js';
-import { refuse } from './field-checks.js';
-import { hiddenValue } from './hidden-value.js';
+import type { Job } from '../grpc/generated/lts/v1/Job.ts';
+import { refuse } from './field-checks.ts';
+import { hiddenValue } from './hidden-value.ts';
 
 /** The field value of RFC 9110, and the ASCII value of gRPC. */
 export const headerForm = /^[\t\x20-\x7e\x80-\xff]*$/;

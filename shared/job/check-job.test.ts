@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { LtsError } from '../errors/lts-error.js';
-import { decodeJob, encodeJob } from '../grpc/codecs/job-codec.js';
-import { newId } from '../ids.js';
-import { checkJob } from './check-job.js';
+import { LtsError } from '../errors/lts-error.ts';
+import { decodeJob, encodeJob } from '../grpc/codecs/job-codec.ts';
+import { newId } from '../ids.ts';
+import { checkJob } from './check-job.ts';
 
 const minimalJob = { task_id: 't', node_group: 'g' };
 

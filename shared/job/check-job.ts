@@ -1,14 +1,14 @@
-import type { Job, Job__Output } from '../grpc/generated/lts/v1/Job.js';
-import { planOf } from '../schedule/schedule-plan.js';
-import { withBuiltInType } from './built-in-jobs.js';
-import { checkHeaders } from './check-headers.js';
-import { isSchedule } from './check-schedule.js';
-import { checkWork } from './check-work.js';
-import { checkFields, type FieldCheck, refuse, refuseSeconds, type Values, withJsonPayload } from './field-checks.js';
-import { fieldsWhere, jobFieldRows } from './job-fields.js';
-import { groupCheck, taskIdCheck } from './job-names.js';
-import { checkPartName } from './names/name-rule.js';
-import { urgentPriority } from './limit-fields.js';
+import type { Job, Job__Output } from '../grpc/generated/lts/v1/Job.ts';
+import { planOf } from '../schedule/schedule-plan.ts';
+import { withBuiltInType } from './built-in-jobs.ts';
+import { checkHeaders } from './check-headers.ts';
+import { isSchedule } from './check-schedule.ts';
+import { checkWork } from './check-work.ts';
+import { checkFields, type FieldCheck, refuse, refuseSeconds, type Values, withJsonPayload } from './field-checks.ts';
+import { fieldsWhere, jobFieldRows } from './job-fields.ts';
+import { groupCheck, taskIdCheck } from './job-names.ts';
+import { checkPartName } from './names/name-rule.ts';
+import { urgentPriority } from './limit-fields.ts';
 
 const fields: Record<string, FieldCheck> = Object.fromEntries(
   jobFieldRows.flatMap(([name, { writer, check }]) => (writer === 'scheduler' ? [] : [[name, check]])),

@@ -1,6 +1,6 @@
-import type { Job, Job__Output } from '../grpc/generated/lts/v1/Job.js';
-import { flag, message, oneOf, refuse, shortText, texts, whole } from './field-checks.js';
-import { resourcesCheck } from './resources.js';
+import type { Job, Job__Output } from '../grpc/generated/lts/v1/Job.ts';
+import { flag, message, oneOf, refuse, shortText, texts, whole } from './field-checks.ts';
+import { resourcesCheck } from './resources.ts';
 
 /** Orders that select exactly one node, for which a job can wait. */
 const singleNodeOrders = ['FIRST', 'LAST', 'TURN', 'HASH', 'LEAST_USED', 'LONGEST_UNUSED'];

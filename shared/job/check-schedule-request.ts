@@ -1,9 +1,9 @@
-import type { ListSchedulesRequest } from '../grpc/generated/lts/v1/ListSchedulesRequest.js';
-import type { PreviewScheduleRequest } from '../grpc/generated/lts/v1/PreviewScheduleRequest.js';
-import type { TriggerOnNodeRequest } from '../grpc/generated/lts/v1/TriggerOnNodeRequest.js';
-import { groupCheck, instanceIdCheck, taskIdCheck } from './job-names.js';
-import { searchText } from './names/name-rule.js';
-import { scheduleChecks } from './check-schedule.js';
+import type { ListSchedulesRequest } from '../grpc/generated/lts/v1/ListSchedulesRequest.ts';
+import type { PreviewScheduleRequest } from '../grpc/generated/lts/v1/PreviewScheduleRequest.ts';
+import type { TriggerOnNodeRequest } from '../grpc/generated/lts/v1/TriggerOnNodeRequest.ts';
+import { groupCheck, instanceIdCheck, taskIdCheck } from './job-names.ts';
+import { searchText } from './names/name-rule.ts';
+import { scheduleChecks } from './check-schedule.ts';
 import {
   checkFields,
   type FieldCheck,
@@ -18,8 +18,8 @@ import {
   whole,
   shortText,
   texts,
-} from './field-checks.js';
-import type { BackfillScheduleRequest } from '../grpc/generated/lts/v1/BackfillScheduleRequest.js';
+} from './field-checks.ts';
+import type { BackfillScheduleRequest } from '../grpc/generated/lts/v1/BackfillScheduleRequest.ts';
 
 /** Identifies a schedule by its group and task. */
 export interface ScheduleName {

@@ -1,6 +1,6 @@
-import { entryNameCheck } from '../catalog/field-checks.js';
-import { cronDialects } from '../schedule/cron-dialect.js';
-import { matching, message, milliseconds, oneOf, refuse, whole } from './field-checks.js';
+import { entryNameCheck } from '../catalog/field-checks.ts';
+import { cronDialects } from '../schedule/cron-dialect.ts';
+import { matching, message, milliseconds, oneOf, refuse, whole } from './field-checks.ts';
 
 const cronForm = /^[\x20-\x7e]{0,256}$/;
 const zoneForm = /^[A-Za-z0-9._+/-]{0,64}$/;

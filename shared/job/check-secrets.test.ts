@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import type { Job } from '../grpc/generated/lts/v1/Job.js';
-import { withoutSecrets } from './built-in-jobs.js';
-import { checkJob } from './check-job.js';
+import type { Job } from '../grpc/generated/lts/v1/Job.ts';
+import { withoutSecrets } from './built-in-jobs.ts';
+import { checkJob } from './check-job.ts';
 
 const reference = '{{secret.pay}}';
 const script = { program: 'sh', environment: { A: reference } };

@@ -1,7 +1,7 @@
-import { referencesIn, secretNameForm, secretNameRule } from '../secrets/references.js';
-import { type FieldCheck, matching, listOf, refuse } from './field-checks.js';
-import { hiddenValue } from './hidden-value.js';
-import type { AnyJob } from './job-field.js';
+import { referencesIn, secretNameForm, secretNameRule } from '../secrets/references.ts';
+import { type FieldCheck, matching, listOf, refuse } from './field-checks.ts';
+import { hiddenValue } from './hidden-value.ts';
+import type { AnyJob } from './job-field.ts';
 
 const maxSecrets = 16;
 const referencePlaces = 'a value of environment, headers or metadata, or the path or query of url';

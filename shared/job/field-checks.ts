@@ -1,8 +1,8 @@
-import { didYouMean } from '../config/nearest-name.js';
-import { LtsError } from '../errors/lts-error.js';
-import { isEmptyValue } from '../grpc/empty-value.js';
-import { plainJson } from '../text/plain-json.js';
-import { parseDuration } from '../time/duration.js';
+import { didYouMean } from '../config/nearest-name.ts';
+import { LtsError } from '../errors/lts-error.ts';
+import { isEmptyValue } from '../grpc/empty-value.ts';
+import { plainJson } from '../text/plain-json.ts';
+import { parseDuration } from '../time/duration.ts';
 
 /*
  * Protobuf coerces silently ("5" becomes 5, 1.5 becomes 1, an unknown field vanishes): values are checked before they

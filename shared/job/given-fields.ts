@@ -1,4 +1,4 @@
-import { isEmptyValue } from '../grpc/empty-value.js';
+import { isEmptyValue } from '../grpc/empty-value.ts';
 
 /** Fields of a job that are maps. Each of their entries counts, whatever its name and value. */
 export const mapFields: ReadonlySet<string> = new Set([

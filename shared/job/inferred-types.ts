@@ -15,7 +15,7 @@ export type {
   NewWait,
   NewWorkflow,
   OrUndefined,
-} from './new-fields.js';
+} from './new-fields.ts';
 export type {
   JobInput,
   JobMembers,
@@ -23,4 +23,4 @@ export type {
   NewCalendarUse,
   NewDataPeriod,
   NewMisfirePolicy,
-} from './new-job.js';
+} from './new-job.ts';

@@ -1,6 +1,6 @@
-import type { Job, Job__Output } from '../grpc/generated/lts/v1/Job.js';
-import type { FieldCheck } from './field-checks.js';
-import type { NewStepJob } from './new-fields.js';
+import type { Job, Job__Output } from '../grpc/generated/lts/v1/Job.ts';
+import type { FieldCheck } from './field-checks.ts';
+import type { NewStepJob } from './new-fields.ts';
 
 /** The name of a field of a job. Members that begin with `_` only say that an optional field is set. */
 export type JobFieldName = Exclude<keyof Job, `_${string}`>;

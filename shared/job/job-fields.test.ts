@@ -1,11 +1,11 @@
 import protobuf from 'protobufjs';
 import { expect, it } from 'vitest';
-import { decodeJob, encodeJob, jobMessage } from '../grpc/codecs/job-codec.js';
-import { checkJob } from './check-job.js';
-import { mapFields } from './given-fields.js';
-import type { FileForm } from './job-field.js';
-import { jobFieldNamed, jobFieldRows } from './job-fields.js';
-import { namedBy, needsInspect, withoutInspected } from './job-tree.js';
+import { decodeJob, encodeJob, jobMessage } from '../grpc/codecs/job-codec.ts';
+import { checkJob } from './check-job.ts';
+import { mapFields } from './given-fields.ts';
+import type { FileForm } from './job-field.ts';
+import { jobFieldNamed, jobFieldRows } from './job-fields.ts';
+import { namedBy, needsInspect, withoutInspected } from './job-tree.ts';
 
 const fields = jobMessage().resolveAll().root.lookupType('lts.v1.Job').fieldsArray;
 

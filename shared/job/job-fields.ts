@@ -1,15 +1,15 @@
-import { LtsError } from '../errors/lts-error.js';
-import { isEmptyValue } from '../grpc/empty-value.js';
-import type { Job } from '../grpc/generated/lts/v1/Job.js';
-import type { RetryPolicy } from '../grpc/generated/lts/v1/RetryPolicy.js';
-import { dataPeriodCheck } from '../calendar/data-period.js';
-import { inputsCheck, rerunCheck, workflowCheck } from '../workflow/workflow-fields.js';
-import { partStepName } from '../workflow/step-elsewhere.js';
-import { builtInFields, withBuiltInType } from './built-in-jobs.js';
-import { placementCheck } from './check-placement.js';
-import { scheduleChecks as schedule } from './check-schedule.js';
-import { secretsCheck } from './check-secrets.js';
-import { checkWork } from './check-work.js';
+import { LtsError } from '../errors/lts-error.ts';
+import { isEmptyValue } from '../grpc/empty-value.ts';
+import type { Job } from '../grpc/generated/lts/v1/Job.ts';
+import type { RetryPolicy } from '../grpc/generated/lts/v1/RetryPolicy.ts';
+import { dataPeriodCheck } from '../calendar/data-period.ts';
+import { inputsCheck, rerunCheck, workflowCheck } from '../workflow/workflow-fields.ts';
+import { partStepName } from '../workflow/step-elsewhere.ts';
+import { builtInFields, withBuiltInType } from './built-in-jobs.ts';
+import { placementCheck } from './check-placement.ts';
+import { scheduleChecks as schedule } from './check-schedule.ts';
+import { secretsCheck } from './check-secrets.ts';
+import { checkWork } from './check-work.ts';
 import {
   delays,
   durationText,
@@ -30,8 +30,8 @@ import {
   type Values,
   whole,
   withJsonPayload,
-} from './field-checks.js';
-import { hiddenValue } from './hidden-value.js';
+} from './field-checks.ts';
+import { hiddenValue } from './hidden-value.ts';
 import {
   groupCheck,
   instanceIdCheck,
@@ -42,13 +42,13 @@ import {
   rootRunCheck,
   submissionIdCheck,
   taskIdCheck,
-} from './job-names.js';
-import type { JobField, JobFieldName, JobFields } from './job-field.js';
-import { waitCheck } from './wait.js';
-import { shardCheck, shardingCheck } from './sharding.js';
-import { validTraceParent, validTraceState } from '../trace/trace-context.js';
-import { streamCheck } from '../stream/settings.js';
-import { olderSignalForm, olderStepForm, otherThan } from './names/older-names.js';
+} from './job-names.ts';
+import type { JobField, JobFieldName, JobFields } from './job-field.ts';
+import { waitCheck } from './wait.ts';
+import { shardCheck, shardingCheck } from './sharding.ts';
+import { validTraceParent, validTraceState } from '../trace/trace-context.ts';
+import { streamCheck } from '../stream/settings.ts';
+import { olderSignalForm, olderStepForm, otherThan } from './names/older-names.ts';
 
 const retryPolicyMembers = message({
   law: oneOf(['FIXED', 'EXPONENTIAL', 'LIST'], 'RETRY_LAW_'),

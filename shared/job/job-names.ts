@@ -1,7 +1,7 @@
-import { isId } from '../ids.js';
-import { flag, matching, message, refuse, time, whole } from './field-checks.js';
-import { batchOf } from '../workflow/batches.js';
-import { nameCheck, taskIdCheck } from './names/name-rule.js';
+import { isId } from '../ids.ts';
+import { flag, matching, message, refuse, time, whole } from './field-checks.ts';
+import { batchOf } from '../workflow/batches.ts';
+import { nameCheck, taskIdCheck } from './names/name-rule.ts';
 
 export { taskIdCheck };
 

@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
-import { isEmptyValue } from '../grpc/empty-value.js';
-import { withJobs } from '../workflow/with-jobs.js';
-import type { AnyJob, JobField, JobFieldName, LaterMember } from './job-field.js';
-import { jobFieldRows } from './job-fields.js';
+import { isEmptyValue } from '../grpc/empty-value.ts';
+import { withJobs } from '../workflow/with-jobs.ts';
+import type { AnyJob, JobField, JobFieldName, LaterMember } from './job-field.ts';
+import { jobFieldRows } from './job-fields.ts';
 
 /*
  * The columns of the table of fields, applied to a job and to its steps at any depth.

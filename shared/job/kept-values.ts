@@ -1,7 +1,7 @@
-import { withJobs } from '../workflow/with-jobs.js';
-import { refuse } from './field-checks.js';
-import { hiddenValue } from './hidden-value.js';
-import type { AnyJob } from './job-field.js';
+import { withJobs } from '../workflow/with-jobs.ts';
+import { refuse } from './field-checks.ts';
+import { hiddenValue } from './hidden-value.ts';
+import type { AnyJob } from './job-field.ts';
 
 type Texts = Readonly<Record<string, string>>;
 

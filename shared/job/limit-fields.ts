@@ -1,7 +1,7 @@
-import { LtsError } from '../errors/lts-error.js';
-import type { GroupLimits } from '../grpc/generated/lts/v1/GroupLimits.js';
-import type { KeyLimits } from '../grpc/generated/lts/v1/KeyLimits.js';
-import { type FieldCheck, flag, refuse, whole } from './field-checks.js';
+import { LtsError } from '../errors/lts-error.ts';
+import type { GroupLimits } from '../grpc/generated/lts/v1/GroupLimits.ts';
+import type { KeyLimits } from '../grpc/generated/lts/v1/KeyLimits.ts';
+import { type FieldCheck, flag, refuse, whole } from './field-checks.ts';
 
 /*
  * The limits of groups and keys with their ranges, for the tracker, the library and the files of `lts apply`.

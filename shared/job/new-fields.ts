@@ -1,8 +1,8 @@
-import type { Condition } from '../grpc/generated/lts/v1/Condition.js';
-import type { Job } from '../grpc/generated/lts/v1/Job.js';
-import type { Placement } from '../grpc/generated/lts/v1/Placement.js';
-import type { Sharding } from '../grpc/generated/lts/v1/Sharding.js';
-import type { StreamSettings } from '../grpc/generated/lts/v1/StreamSettings.js';
+import type { Condition } from '../grpc/generated/lts/v1/Condition.ts';
+import type { Job } from '../grpc/generated/lts/v1/Job.ts';
+import type { Placement } from '../grpc/generated/lts/v1/Placement.ts';
+import type { Sharding } from '../grpc/generated/lts/v1/Sharding.ts';
+import type { StreamSettings } from '../grpc/generated/lts/v1/StreamSettings.ts';
 
 /*
  * Fields of jobs as programs write them: with short names of enums and other convenient values, which checkJob accepts.

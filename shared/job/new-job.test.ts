@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { checkJob } from './check-job.js';
-import { decodeJob, encodeJob } from '../grpc/codecs/job-codec.js';
-import type { NewJob } from './new-job.js';
+import { checkJob } from './check-job.ts';
+import { decodeJob, encodeJob } from '../grpc/codecs/job-codec.ts';
+import type { NewJob } from './new-job.ts';
 
 const given: string | undefined = undefined;
 

@@ -1,4 +1,4 @@
-import type { Job } from '../grpc/generated/lts/v1/Job.js';
+import type { Job } from '../grpc/generated/lts/v1/Job.ts';
 import type {
   AsInput,
   Duration,
@@ -10,9 +10,9 @@ import type {
   NewWait,
   NewWorkflow,
   OrUndefined,
-} from './new-fields.js';
+} from './new-fields.ts';
 
-export type { EnumName, NewPlacement, NewRetryPolicy } from './new-fields.js';
+export type { EnumName, NewPlacement, NewRetryPolicy } from './new-fields.ts';
 
 /** Policy for scheduled times at which no JobTracker could fire: see MisfirePolicy in job.proto. */
 export interface NewMisfirePolicy {

@@ -1,9 +1,9 @@
-import type { Job__Output } from '../grpc/generated/lts/v1/Job.js';
-import { readGivenFields } from '../grpc/codecs/job-codec.js';
-import { checkHeaders } from './check-headers.js';
-import { checkDecodedJob, refuseTimesInSeconds } from './check-job.js';
-import { unreadableJob } from './unknown-field.js';
-import { refuseBrokenName, withValidText } from './names/valid-text.js';
+import type { Job__Output } from '../grpc/generated/lts/v1/Job.ts';
+import { readGivenFields } from '../grpc/codecs/job-codec.ts';
+import { checkHeaders } from './check-headers.ts';
+import { checkDecodedJob, refuseTimesInSeconds } from './check-job.ts';
+import { unreadableJob } from './unknown-field.ts';
+import { refuseBrokenName, withValidText } from './names/valid-text.ts';
 
 /**
  * Decodes a job and checks it against the limits of the contract. Throws INVALID_ARGUMENT with the field and its value.

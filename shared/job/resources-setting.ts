@@ -1,7 +1,7 @@
-import { list, type SettingKind, text } from '../config/kinds.js';
-import { LtsError, messageOf } from '../errors/lts-error.js';
-import { refuse } from './field-checks.js';
-import { resourcesCheck } from './resources.js';
+import { list, type SettingKind, text } from '../config/kinds.ts';
+import { LtsError, messageOf } from '../errors/lts-error.ts';
+import { refuse } from './field-checks.ts';
+import { resourcesCheck } from './resources.ts';
 
 /** The form of resources in options and settings: gpu=1,memory=8GiB. */
 export const resourceList: SettingKind<string[]> = list(

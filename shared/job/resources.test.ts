@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { checkJob } from './check-job.js';
-import { demandedCapabilities } from './job-tree.js';
-import { amountsOf, formatAmount } from './resources.js';
-import { checkOffer } from './resources-setting.js';
+import { checkJob } from './check-job.ts';
+import { demandedCapabilities } from './job-tree.ts';
+import { amountsOf, formatAmount } from './resources.ts';
+import { checkOffer } from './resources-setting.ts';
 
 const checked = (resources: unknown): unknown =>
   checkJob({ task_id: 't', node_group: 'g', placement: { resources } }).placement?.resources;

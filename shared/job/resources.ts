@@ -1,5 +1,5 @@
-import { sizeUnits } from '../config/size-units.js';
-import { refuse } from './field-checks.js';
+import { sizeUnits } from '../config/size-units.ts';
+import { refuse } from './field-checks.ts';
 
 /*
  * Named amounts that workers offer and jobs need. An amount travels as a text, such as "0.5" or "2GiB", and is counted

@@ -1,8 +1,8 @@
-import { decisionSignal } from '../workflow/decision.js';
-import { type FieldCheck, matching, refuse } from './field-checks.js';
-import { InvalidName, nameCheck } from './names/name-rule.js';
+import { decisionSignal } from '../workflow/decision.ts';
+import { type FieldCheck, matching, refuse } from './field-checks.ts';
+import { InvalidName, nameCheck } from './names/name-rule.ts';
 
-export { type Decision, decisionSignal, readDecision } from '../workflow/decision.js';
+export { type Decision, decisionSignal, readDecision } from '../workflow/decision.ts';
 
 /** Maximum size of a checkpoint, and of the values of a run's signals together. */
 export const maxStateBytes = 64 * 1024;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { decodeJob, encodeJob } from '../grpc/codecs/job-codec.js';
-import { checkDecodedJob, checkJob } from './check-job.js';
+import { decodeJob, encodeJob } from '../grpc/codecs/job-codec.ts';
+import { checkDecodedJob, checkJob } from './check-job.ts';
 
 const names = { task_id: 't', node_group: 'g' };
 const job = (sharding: unknown, more: object = {}): unknown => checkJob({ ...names, sharding, ...more });

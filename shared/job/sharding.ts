@@ -1,7 +1,7 @@
-import type { Job, Job__Output } from '../grpc/generated/lts/v1/Job.js';
-import type { ShardAllocation__Output } from '../grpc/generated/lts/v1/ShardAllocation.js';
-import type { Sharding } from '../grpc/generated/lts/v1/Sharding.js';
-import { flag, listOf, message, oneOf, refuse, whole } from './field-checks.js';
+import type { Job, Job__Output } from '../grpc/generated/lts/v1/Job.ts';
+import type { ShardAllocation__Output } from '../grpc/generated/lts/v1/ShardAllocation.ts';
+import type { Sharding } from '../grpc/generated/lts/v1/Sharding.ts';
+import { flag, listOf, message, oneOf, refuse, whole } from './field-checks.ts';
 
 export const maxShards = 1_000;
 const maxParameterBytes = 8_192;

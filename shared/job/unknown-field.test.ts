@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import protobuf from 'protobufjs';
 import { expect, it } from 'vitest';
-import { asRepeated, decodeJob, encodeJob, jobMessage } from '../grpc/codecs/job-codec.js';
-import { unknownField } from './unknown-field.js';
+import { asRepeated, decodeJob, encodeJob, jobMessage } from '../grpc/codecs/job-codec.ts';
+import { unknownField } from './unknown-field.ts';
 
 /** The contract of a later release: each message has two more fields, and each enum one more value. */
 const later = protobuf.Root.fromJSON(jobMessage().root.toJSON());

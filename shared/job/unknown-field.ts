@@ -1,7 +1,7 @@
 import type protobuf from 'protobufjs';
-import { LtsError } from '../errors/lts-error.js';
-import { jobMessage } from '../grpc/codecs/job-codec.js';
-import { readNumber } from '../grpc/codecs/wire.js';
+import { LtsError } from '../errors/lts-error.ts';
+import { jobMessage } from '../grpc/codecs/job-codec.ts';
+import { readNumber } from '../grpc/codecs/wire.ts';
 
 /** The first field number that a release may ignore if it does not know the field. */
 const firstIgnorableField = 1_000;

@@ -1,8 +1,8 @@
-import { isEmptyValue } from '../grpc/empty-value.js';
-import type { Wait } from '../grpc/generated/lts/v1/Wait.js';
-import { type FieldCheck, flag, message, milliseconds, refuse, text } from './field-checks.js';
-import type { AnyJob } from './job-field.js';
-import { decisionSignal, maxSleepMs, signalNameCheck } from './run-state.js';
+import { isEmptyValue } from '../grpc/empty-value.ts';
+import type { Wait } from '../grpc/generated/lts/v1/Wait.ts';
+import { type FieldCheck, flag, message, milliseconds, refuse, text } from './field-checks.ts';
+import type { AnyJob } from './job-field.ts';
+import { decisionSignal, maxSleepMs, signalNameCheck } from './run-state.ts';
 
 /*
  * A wait is stored with its deadline as due time, so it costs nothing meanwhile. The store takes its signal only before

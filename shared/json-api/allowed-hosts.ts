@@ -1,4 +1,4 @@
-import { list, text } from '../config/kinds.js';
+import { list, text } from '../config/kinds.ts';
 
 /** The setting of the host names that `refuseCrossSite` accepts. */
 export const allowedHostsSetting = {

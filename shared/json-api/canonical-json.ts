@@ -1,17 +1,17 @@
 import type { DescField, DescMessage } from '@bufbuild/protobuf';
-import { joinedCron } from '../job/check-schedule.js';
-import { refuseDelay } from '../definitions/checks.js';
-import { LtsError } from '../errors/lts-error.js';
-import { withBuiltInType } from '../job/built-in-jobs.js';
-import { refuse } from '../job/field-checks.js';
-import { withDelay, withEndlessRepeat } from '../job/library/shorthands.js';
-import { withTimes } from '../job/library/written-times.js';
-import { durationFields } from '../job/new-fields.js';
+import { joinedCron } from '../job/check-schedule.ts';
+import { refuseDelay } from '../definitions/checks.ts';
+import { LtsError } from '../errors/lts-error.ts';
+import { withBuiltInType } from '../job/built-in-jobs.ts';
+import { refuse } from '../job/field-checks.ts';
+import { withDelay, withEndlessRepeat } from '../job/library/shorthands.ts';
+import { withTimes } from '../job/library/written-times.ts';
+import { durationFields } from '../job/new-fields.ts';
 import { loadBufProtobuf } from '../on-demand.cjs';
-import { ExactNumber } from '../text/exact-json.js';
-import type { Clock } from '../time/clock.js';
-import { parseDuration } from '../time/duration.js';
-import { refuseBrokenName } from '../job/names/valid-text.js';
+import { ExactNumber } from '../text/exact-json.ts';
+import type { Clock } from '../time/clock.ts';
+import { parseDuration } from '../time/duration.ts';
+import { refuseBrokenName } from '../job/names/valid-text.ts';
 
 type Members = Record<string, unknown>;
 

@@ -1,7 +1,7 @@
 import { status } from '@grpc/grpc-js';
 import type { ContentfulStatusCode } from 'hono/utils/http-status';
-import { toLtsError } from '../errors/lts-error.js';
-import { type Reason, reasons } from '../errors/reasons.js';
+import { toLtsError } from '../errors/lts-error.ts';
+import { type Reason, reasons } from '../errors/reasons.ts';
 
 /** An error as the Connect protocol sends it in JSON, with the reason of the contract beside its code. */
 export interface Failure {

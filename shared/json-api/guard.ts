@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
 import type { MiddlewareHandler } from 'hono';
-import { LtsError } from '../errors/lts-error.js';
+import { LtsError } from '../errors/lts-error.ts';
 
 /**
  * Refuses cross-site requests. Without a login, the Host header must be an allowed name as well, against DNS rebinding.

@@ -1,7 +1,7 @@
 import type { DescMethod, JsonValue } from '@bufbuild/protobuf';
 import { loadBufProtobuf } from '../on-demand.cjs';
-import type { Clock } from '../time/clock.js';
-import { contractRegistry, readMessage } from './read-message.js';
+import type { Clock } from '../time/clock.ts';
+import { contractRegistry, readMessage } from './read-message.ts';
 
 const { fromBinary, toBinary, toJson } = loadBufProtobuf();
 const registry = contractRegistry();

@@ -1,5 +1,5 @@
-import { LtsError } from '../errors/lts-error.js';
-import { parseExactly } from '../text/exact-json.js';
+import { LtsError } from '../errors/lts-error.ts';
+import { parseExactly } from '../text/exact-json.ts';
 
 const token = /"[^"\\]*(?:\\.[^"\\]*)*"|[[\]{},:]|[^\s"[\]{},:]+/g;
 

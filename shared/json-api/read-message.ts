@@ -1,10 +1,10 @@
 /* Converts JSON to messages of the contract. It loads its library at the first use, because most clients never need it. */
 import type { DescMessage, FileRegistry, JsonValue, Message } from '@bufbuild/protobuf';
-import { LtsError, messageOf } from '../errors/lts-error.js';
-import { descriptorsBase64 } from '../grpc/generated/descriptors.js';
+import { LtsError, messageOf } from '../errors/lts-error.ts';
+import { descriptorsBase64 } from '../grpc/generated/descriptors.ts';
 import { loadBufProtobuf, loadBufTypes } from '../on-demand.cjs';
-import { type Clock, systemClock } from '../time/clock.js';
-import { canonicalJson } from './canonical-json.js';
+import { type Clock, systemClock } from '../time/clock.ts';
+import { canonicalJson } from './canonical-json.ts';
 
 /**
  * Maximum nesting of a request; real ones have at most 5 levels. Deeper JSON is refused first, because decoding is

@@ -1,14 +1,14 @@
 import { type Context, Hono, type MiddlewareHandler } from 'hono';
 import { bodyLimit } from 'hono/body-limit';
-import { mayWait, rpcAt } from '../access/rpc-table.js';
-import { LtsError } from '../errors/lts-error.js';
-import { maxMessageBytes } from '../grpc/options.js';
-import type { Logger } from '../log/logger.js';
-import type { Clock } from '../time/clock.js';
-import { afterPause } from '../time/process-pause.js';
-import { toFailure } from './failure.js';
-import { unaryMethods } from './methods.js';
-import { parseRequest } from './parse-request.js';
+import { mayWait, rpcAt } from '../access/rpc-table.ts';
+import { LtsError } from '../errors/lts-error.ts';
+import { maxMessageBytes } from '../grpc/options.ts';
+import type { Logger } from '../log/logger.ts';
+import type { Clock } from '../time/clock.ts';
+import { afterPause } from '../time/process-pause.ts';
+import { toFailure } from './failure.ts';
+import { unaryMethods } from './methods.ts';
+import { parseRequest } from './parse-request.ts';
 
 /** Maximum request size. Base64 in JSON is a third longer than its bytes. */
 const maxBodyBytes = Math.ceil((maxMessageBytes * 4) / 3);

@@ -1,4 +1,4 @@
-import type { Clock } from '../time/clock.js';
+import type { Clock } from '../time/clock.ts';
 
 const intervalMs = 30_000;
 const maxTrackedMessages = 10_000;

@@ -1,6 +1,6 @@
 import { pino } from 'pino';
 import { expect, it } from 'vitest';
-import { loggerOf, silentLogger } from './logger.js';
+import { loggerOf, silentLogger } from './logger.ts';
 
 it('keeps the fields of each line in a logger of pino, and leaves its own loggers as they are', () => {
   const lines: unknown[] = [];

@@ -1,6 +1,6 @@
 import { pino } from 'pino';
-import type { LogEvent } from './events.js';
-import { warningLogger } from './process-warnings.js';
+import type { LogEvent } from './events.ts';
+import { warningLogger } from './process-warnings.ts';
 
 /** Fields of a log line. Names of durations end in Ms, and of sizes in Bytes. Never include payloads or secrets. */
 export type LogFields = Record<string, unknown> & { error?: unknown };

@@ -1,6 +1,6 @@
-import type { Clock } from '../time/clock.js';
-import type { LogEvent } from './events.js';
-import type { LogFields, Logger } from './logger.js';
+import type { Clock } from '../time/clock.ts';
+import type { LogEvent } from './events.ts';
+import type { LogFields, Logger } from './logger.ts';
 
 /**
  * Logs an outage as changes of state. Each event is a warning once per outage, and a debug line after that. The line that

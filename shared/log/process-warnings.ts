@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
-import { systemClock } from '../time/clock.js';
-import { events, type LogEvent } from './events.js';
-import type { LogFields, Logger } from './logger.js';
+import { systemClock } from '../time/clock.ts';
+import { events, type LogEvent } from './events.ts';
+import type { LogFields, Logger } from './logger.ts';
 
 /** Warnings that last until somebody acts. All errors do. */
 const lasting: ReadonlySet<LogEvent> = new Set<LogEvent>([

@@ -1,6 +1,6 @@
-import type { ListLogsResponse__Output } from '../grpc/generated/lts/v1/ListLogsResponse.js';
-import type { LogLine__Output } from '../grpc/generated/lts/v1/LogLine.js';
-import { missedText } from './run-log-limit.js';
+import type { ListLogsResponse__Output } from '../grpc/generated/lts/v1/ListLogsResponse.ts';
+import type { LogLine__Output } from '../grpc/generated/lts/v1/LogLine.ts';
+import { missedText } from './run-log-limit.ts';
 
 /** A line as readers get it, without the fields that only workers set. */
 export type ReadLine = Omit<LogLine__Output, 'tail_number' | 'drop_through'>;

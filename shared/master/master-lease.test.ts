@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it, vi } from 'vitest';
-import { type Logger, silentLogger } from '../log/logger.js';
-import { VirtualClock } from '../../test/kit/virtual-clock.js';
-import { MasterLease, type Mastership, notifyListeners } from './master-lease.js';
+import { type Logger, silentLogger } from '../log/logger.ts';
+import { VirtualClock } from '../../test/kit/virtual-clock.ts';
+import { MasterLease, type Mastership, notifyListeners } from './master-lease.ts';
 
 it('all listeners hear of a change, although one fails', () => {
   const heard: string[] = [];

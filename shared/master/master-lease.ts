@@ -1,6 +1,6 @@
-import type { GroupMaster__Output } from '../grpc/generated/lts/v1/GroupMaster.js';
-import type { Logger } from '../log/logger.js';
-import type { Clock, Timer } from '../time/clock.js';
+import type { GroupMaster__Output } from '../grpc/generated/lts/v1/GroupMaster.ts';
+import type { Logger } from '../log/logger.ts';
+import type { Clock, Timer } from '../time/clock.ts';
 
 /** The master of a group, as one of its nodes sees it. */
 export interface Mastership {

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { silentLogger } from '../log/logger.js';
-import { type MetricsServer, type MetricsServerOptions, serveMetrics } from './metrics-server.js';
-import { checkMetrics } from './metrics-settings.js';
+import { silentLogger } from '../log/logger.ts';
+import { type MetricsServer, type MetricsServerOptions, serveMetrics } from './metrics-server.ts';
+import { checkMetrics } from './metrics-settings.ts';
 
 const token = '0123456789abcdef';
 const servers: MetricsServer[] = [];

@@ -1,13 +1,13 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
-import { checkServerCertificate, hasServerCertificate, type Identity } from '../access/access-folder.js';
-import { LastGood } from '../access/last-good.js';
-import type { Address } from '../config/address.js';
-import { serveHttp } from '../http/serve-http.js';
-import type { Logger } from '../log/logger.js';
-import { type Clock, systemClock } from '../time/clock.js';
-import { ProcessMetrics } from './process-metrics.js';
-import { contentType } from './scrape.js';
+import { checkServerCertificate, hasServerCertificate, type Identity } from '../access/access-folder.ts';
+import { LastGood } from '../access/last-good.ts';
+import type { Address } from '../config/address.ts';
+import { serveHttp } from '../http/serve-http.ts';
+import type { Logger } from '../log/logger.ts';
+import { type Clock, systemClock } from '../time/clock.ts';
+import { ProcessMetrics } from './process-metrics.ts';
+import { contentType } from './scrape.ts';
 
 export interface MetricsServerOptions {
   listen: Address;

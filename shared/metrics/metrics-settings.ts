@@ -1,8 +1,8 @@
-import { formatAddress } from '../config/address.js';
-import { listenAddress, orNone, secret } from '../config/kinds.js';
-import type { ValuesOf } from '../config/settings.js';
-import { LtsError } from '../errors/lts-error.js';
-import { isLoopback } from '../grpc/listen.js';
+import { formatAddress } from '../config/address.ts';
+import { listenAddress, orNone, secret } from '../config/kinds.ts';
+import type { ValuesOf } from '../config/settings.ts';
+import { LtsError } from '../errors/lts-error.ts';
+import { isLoopback } from '../grpc/listen.ts';
 
 /** The settings of the metrics server, which every service has. */
 export const metricsSettings = {

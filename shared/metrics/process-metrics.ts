@@ -1,9 +1,9 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks';
-import { version } from '../version.js';
-import { tzdataVersion } from '../schedule/tzdata.js';
-import type { Clock, Timer } from '../time/clock.js';
-import { every } from '../time/every.js';
-import { Scrape } from './scrape.js';
+import { version } from '../version.ts';
+import { tzdataVersion } from '../schedule/tzdata.ts';
+import type { Clock, Timer } from '../time/clock.ts';
+import { every } from '../time/every.ts';
+import { Scrape } from './scrape.ts';
 
 /** Interval at which the event loop is sampled. Each sample of Node.js includes it. Shorter ones cost idle CPU. */
 const resolutionMs = 100;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { families } from './families.js';
-import { Histogram } from './histogram.js';
-import { joinMetrics, Scrape } from './scrape.js';
+import { families } from './families.ts';
+import { Histogram } from './histogram.ts';
+import { joinMetrics, Scrape } from './scrape.ts';
 
 const samplesOf = (text: string): string[] => text.split('\n').filter((line) => line !== '' && !line.startsWith('#'));
 

@@ -1,5 +1,5 @@
-import { families } from './families.js';
-import { bucketBoundsMs, Histogram } from './histogram.js';
+import { families } from './families.ts';
+import { bucketBoundsMs, Histogram } from './histogram.ts';
 
 type Families = typeof families;
 type Name = keyof Families;

@@ -1,10 +1,10 @@
 import protobuf from 'protobufjs';
 import { describe, expect, it } from 'vitest';
-import { rpcs } from '../access/rpc-table.js';
-import { methodNamed, typesOf } from '../grpc/contract.js';
-import type { UnaryName } from '../grpc/methods.js';
-import { callInNamespace } from './calls.js';
-import { inNamespace, withoutNamespace } from './names.js';
+import { rpcs } from '../access/rpc-table.ts';
+import { methodNamed, typesOf } from '../grpc/contract.ts';
+import type { UnaryName } from '../grpc/methods.ts';
+import { callInNamespace } from './calls.ts';
+import { inNamespace, withoutNamespace } from './names.ts';
 
 /** The request that a call in the namespace test sends. */
 async function sent(name: UnaryName, request: object): Promise<unknown> {

@@ -1,13 +1,13 @@
-import type { Message } from '../access/rpc-row.js';
-import { rpcNamed } from '../access/rpc-table.js';
-import { withDefaults } from '../catalog/entries.js';
-import { catalogKinds } from '../catalog/kinds.js';
-import { LtsError } from '../errors/lts-error.js';
-import type { Job } from '../grpc/generated/lts/v1/Job.js';
-import type { RequestOf, ResponseOf, UnaryName } from '../grpc/methods.js';
-import { entryInNamespace, entryNameInNamespace, groupInNamespace, jobInNamespace } from './groups.js';
-import { narrowedAnswer, narrowedList } from './lists.js';
-import { inNamespace, isInNamespace } from './names.js';
+import type { Message } from '../access/rpc-row.ts';
+import { rpcNamed } from '../access/rpc-table.ts';
+import { withDefaults } from '../catalog/entries.ts';
+import { catalogKinds } from '../catalog/kinds.ts';
+import { LtsError } from '../errors/lts-error.ts';
+import type { Job } from '../grpc/generated/lts/v1/Job.ts';
+import type { RequestOf, ResponseOf, UnaryName } from '../grpc/methods.ts';
+import { entryInNamespace, entryNameInNamespace, groupInNamespace, jobInNamespace } from './groups.ts';
+import { narrowedAnswer, narrowedList } from './lists.ts';
+import { inNamespace, isInNamespace } from './names.ts';
 
 /** The contract names all fields with groups alike, also those that no permission depends on. */
 const groupFieldForm = /(?:^|_)node_groups?$/;

@@ -1,9 +1,9 @@
-import { groupsOfEntry, type NamedKind } from '../catalog/kinds.js';
-import type { Job } from '../grpc/generated/lts/v1/Job.js';
-import { refuse, type Values } from '../job/field-checks.js';
-import { fieldsWhere } from '../job/job-fields.js';
-import { withJobs } from '../workflow/with-jobs.js';
-import { inNamespace, namespaceOf } from './names.js';
+import { groupsOfEntry, type NamedKind } from '../catalog/kinds.ts';
+import type { Job } from '../grpc/generated/lts/v1/Job.ts';
+import { refuse, type Values } from '../job/field-checks.ts';
+import { fieldsWhere } from '../job/job-fields.ts';
+import { withJobs } from '../workflow/with-jobs.ts';
+import { inNamespace, namespaceOf } from './names.ts';
 
 const maxGroupLength = 64;
 

@@ -1,5 +1,5 @@
-import { type AnyScope, type Message, type Rpc, textIn, withEntriesIn } from '../access/rpc-row.js';
-import { inNamespace, isInNamespace } from './names.js';
+import { type AnyScope, type Message, type Rpc, textIn, withEntriesIn } from '../access/rpc-row.ts';
+import { inNamespace, isInNamespace } from './names.ts';
 
 /** The scope of a list of all groups. Undefined for other calls, and for lists of certain groups or of one run. */
 function openScope(namespace: string, { scope }: Rpc, request: Message): AnyScope | undefined {

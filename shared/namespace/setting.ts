@@ -1,5 +1,5 @@
-import { text } from '../config/kinds.js';
-import { namespaceForm, namespaceRule } from './names.js';
+import { text } from '../config/kinds.ts';
+import { namespaceForm, namespaceRule } from './names.ts';
 
 /** The setting of workers and commands. */
 export const namespaceSetting = {

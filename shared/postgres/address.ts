@@ -1,6 +1,6 @@
-import { hostEnvironment } from '../config/host-environment.js';
-import { LtsError } from '../errors/lts-error.js';
-import { quoted } from '../errors/quoted.js';
+import { hostEnvironment } from '../config/host-environment.ts';
+import { LtsError } from '../errors/lts-error.ts';
+import { quoted } from '../errors/quoted.ts';
 
 /** A server of an address. An empty value stands for the default of the driver. */
 export interface PostgresHost {

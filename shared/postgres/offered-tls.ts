@@ -1,7 +1,7 @@
 /* TLS for an address that says nothing about it. Like psql, a connection then uses TLS if the server offers it. */
-import { hostEnvironment } from '../config/host-environment.js';
-import { messageOf } from '../errors/lts-error.js';
-import { hasTlsMode, type PostgresAddress, type PostgresHost } from './address.js';
+import { hostEnvironment } from '../config/host-environment.ts';
+import { messageOf } from '../errors/lts-error.ts';
+import { hasTlsMode, type PostgresAddress, type PostgresHost } from './address.ts';
 
 /**
  * Calls `connect` with the address as it is if that or PGSSLMODE has a mode. Otherwise it first asks for TLS without a

@@ -1,5 +1,5 @@
-import type { Clock } from '../time/clock.js';
-import { withDeadline } from '../time/deadline.js';
+import type { Clock } from '../time/clock.ts';
+import { withDeadline } from '../time/deadline.ts';
 
 const othersTimeoutMs = 1_000;
 

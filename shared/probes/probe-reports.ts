@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { BroadcastChannel, getEnvironmentData } from 'node:worker_threads';
-import { systemClock } from '../time/clock.js';
-import { every } from '../time/every.js';
+import { systemClock } from '../time/clock.ts';
+import { every } from '../time/every.ts';
 
 /** The health of a service. An empty reason means that all is well. */
 export interface ServiceHealth {

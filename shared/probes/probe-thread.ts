@@ -1,9 +1,9 @@
 import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { BroadcastChannel, parentPort, workerData } from 'node:worker_threads';
-import type { Address } from '../config/address.js';
-import { systemClock } from '../time/clock.js';
-import { type Phase, probeChannel, type ProbeReport, type ServiceHealth } from './probe-reports.js';
+import type { Address } from '../config/address.ts';
+import { systemClock } from '../time/clock.ts';
+import { type Phase, probeChannel, type ProbeReport, type ServiceHealth } from './probe-reports.ts';
 
 /*
  * The HTTP probes have a thread of their own, because a runner may block the main thread of a healthy worker. Each

@@ -1,9 +1,9 @@
 import { once } from 'node:events';
 import { BroadcastChannel, setEnvironmentData } from 'node:worker_threads';
-import { type Address, formatAddress } from '../config/address.js';
-import { cannotListen } from '../grpc/listen.js';
-import { startThread } from '../start-thread.js';
-import { type Phase, probeChannel, type ProbeReport } from './probe-reports.js';
+import { type Address, formatAddress } from '../config/address.ts';
+import { cannotListen } from '../grpc/listen.ts';
+import { startThread } from '../start-thread.ts';
+import { type Phase, probeChannel, type ProbeReport } from './probe-reports.ts';
 
 export interface Probes {
   readonly origin: string;

@@ -1,5 +1,5 @@
 /** Reduces the messages of failures to what those of one cause have in common. */
-import { outputHeadOf } from '../job/failure-output.js';
+import { outputHeadOf } from '../job/failure-output.ts';
 
 /** Maximum characters and lines that are compared. Later lines are mostly a stack trace. */
 const [maxCharacters, maxLines] = [600, 3];

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { pageOf, type WordedProblem } from './problem-texts.js';
+import { pageOf, type WordedProblem } from './problem-texts.ts';
 
 const none: WordedProblem = { kind: '', node_group: '', subject: '', count: 0, values: {}, instance_id: '' };
 const ofType = { node_group: 'g', subject: 'a/b&c', values: { of: 'type' } };

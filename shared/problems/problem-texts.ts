@@ -1,6 +1,6 @@
 /** The wording of problems and their addresses in the console. The console, the command and notices share them. */
-import { counted } from '../text/counted.js';
-import type { ProblemKindName } from './problem-kinds.js';
+import { counted } from '../text/counted.ts';
+import type { ProblemKindName } from './problem-kinds.ts';
 
 export const languages = ['en', 'zh-CN'] as const;
 export type Language = (typeof languages)[number];

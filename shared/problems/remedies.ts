@@ -1,6 +1,6 @@
 /** Remedies for the problems of jobs and workers. Problems of servers have theirs in the cause. */
-import type { ProblemKindName } from './problem-kinds.js';
-import { type Language, languages } from './problem-texts.js';
+import type { ProblemKindName } from './problem-kinds.ts';
+import { type Language, languages } from './problem-texts.ts';
 
 type Remedy = readonly [english: string, chinese: string];
 

@@ -1,4 +1,4 @@
-import { LtsError } from '../errors/lts-error.js';
+import { LtsError } from '../errors/lts-error.ts';
 
 /** Maximum document size in bytes, well below the limit of a ZooKeeper server (1 MiB with its frame). */
 export const maxDocumentBytes = 512 * 1024;

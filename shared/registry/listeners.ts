@@ -1,5 +1,5 @@
-import type { Logger } from '../log/logger.js';
-import type { Subscription } from './registry.js';
+import type { Logger } from '../log/logger.ts';
+import type { Subscription } from './registry.ts';
 
 /** A set of callbacks. One that throws is logged and does not disturb the others or the caller. */
 export class Listeners<T> {

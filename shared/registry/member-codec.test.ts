@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { compareMembers, decodeMember, encodeMember, maxMemberBytes } from './member-codec.js';
-import type { Member } from './registry.js';
+import { compareMembers, decodeMember, encodeMember, maxMemberBytes } from './member-codec.ts';
+import type { Member } from './registry.ts';
 
 const member: Member = {
   kind: 'task-tracker',

@@ -1,7 +1,7 @@
 import { z } from 'zod';
-import { LtsError } from '../errors/lts-error.js';
-import type { Member } from './registry.js';
-import { memberKinds } from './registry.js';
+import { LtsError } from '../errors/lts-error.ts';
+import type { Member } from './registry.ts';
+import { memberKinds } from './registry.ts';
 
 /** Maximum size of an encoded member in bytes. */
 export const maxMemberBytes = 4096;

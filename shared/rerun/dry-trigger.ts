@@ -1,6 +1,6 @@
-import { LtsError } from '../errors/lts-error.js';
-import type { RequestOf, ResponseOf } from '../grpc/methods.js';
-import { textsOf } from './plan.js';
+import { LtsError } from '../errors/lts-error.ts';
+import type { RequestOf, ResponseOf } from '../grpc/methods.ts';
+import { textsOf } from './plan.ts';
 
 type Preview = 'ScheduleService/PreviewTrigger';
 

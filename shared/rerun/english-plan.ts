@@ -1,5 +1,5 @@
 /* The console loads this with its English texts, so it must import no code: the page would wait for itself. */
-import type { PlanWords } from './plan-words.js';
+import type { PlanWords } from './plan-words.ts';
 
 export const englishPlan: PlanWords = {
   labels: {

@@ -1,5 +1,5 @@
-import type { RequestOf, ResponseOf } from '../grpc/methods.js';
-import { refuse } from '../job/field-checks.js';
+import type { RequestOf, ResponseOf } from '../grpc/methods.ts';
+import { refuse } from '../job/field-checks.ts';
 
 type List = 'ScheduleService/ListPeriods';
 

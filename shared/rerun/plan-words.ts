@@ -1,4 +1,4 @@
-import type { Label, PlanRow } from './plan.js';
+import type { Label, PlanRow } from './plan.ts';
 
 /** The wording of a plan in one language. */
 export interface PlanWords {

@@ -1,9 +1,9 @@
-import type { Edge } from '../grpc/generated/lts/v1/Edge.js';
-import type { Rerun } from '../grpc/generated/lts/v1/Rerun.js';
-import type { Step } from '../grpc/generated/lts/v1/Step.js';
-import { orderSteps, withFollowers } from '../workflow/order-steps.js';
-import { type BegunStep, meetsEdge } from '../workflow/plan-steps.js';
-import { undoingSteps } from '../workflow/undoes.js';
+import type { Edge } from '../grpc/generated/lts/v1/Edge.ts';
+import type { Rerun } from '../grpc/generated/lts/v1/Rerun.ts';
+import type { Step } from '../grpc/generated/lts/v1/Step.ts';
+import { orderSteps, withFollowers } from '../workflow/order-steps.ts';
+import { type BegunStep, meetsEdge } from '../workflow/plan-steps.ts';
+import { undoingSteps } from '../workflow/undoes.ts';
 
 /**
  * The treatment of a step in a run that repeats another:

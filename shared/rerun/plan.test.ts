@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { bounded, forceReasonsOf, listed, obstacle, type PlanRow, withPlanOf } from './plan.js';
+import { bounded, forceReasonsOf, listed, obstacle, type PlanRow, withPlanOf } from './plan.ts';
 
 it('a plan for 100,000 parts is small, and many rows of one reason hide no other', () => {
   const names = Array.from({ length: 100_000 }, (_, i) => `part-${i}`);

@@ -1,6 +1,6 @@
 /* The plan of a rerun, trigger or backfill. The tracker makes its rows, and command and console show them. */
-import { type ForceReason, forceReasons } from '../errors/force-advice.js';
-import type { PlanRow } from '../grpc/generated/lts/v1/PlanRow.js';
+import { type ForceReason, forceReasons } from '../errors/force-advice.ts';
+import type { PlanRow } from '../grpc/generated/lts/v1/PlanRow.ts';
 
 export type { PlanRow };
 export type Fate = 'KEPT' | 'RUNS' | 'UNCERTAIN' | 'NOTE';

@@ -1,8 +1,8 @@
-import type { Rerun } from '../grpc/generated/lts/v1/Rerun.js';
-import type { Step } from '../grpc/generated/lts/v1/Step.js';
-import { type PartState, readSteps } from '../workflow/changed-steps.js';
-import { planWorkflowRerun } from './plan-workflow.js';
-import type { BegunStep } from '../workflow/plan-steps.js';
+import type { Rerun } from '../grpc/generated/lts/v1/Rerun.ts';
+import type { Step } from '../grpc/generated/lts/v1/Step.ts';
+import { type PartState, readSteps } from '../workflow/changed-steps.ts';
+import { planWorkflowRerun } from './plan-workflow.ts';
+import type { BegunStep } from '../workflow/plan-steps.ts';
 
 /** The ends of steps in earlier runs with their parts, by step name. */
 export type EarlierSteps<Part> = ReadonlyMap<string, BegunStep & { part: Part | undefined }>;

@@ -1,10 +1,10 @@
-import { LtsError } from '../errors/lts-error.js';
-import type { CalendarUse } from '../grpc/generated/lts/v1/CalendarUse.js';
-import { type CronFields, dayTable, type Shift } from './cron-fields.js';
-import { CronTimetable } from './cron-timetable.js';
-import type { Timetable } from './timetable.js';
-import { zoneOf } from './zone.js';
-import { CronList } from './lists/cron-list.js';
+import { LtsError } from '../errors/lts-error.ts';
+import type { CalendarUse } from '../grpc/generated/lts/v1/CalendarUse.ts';
+import { type CronFields, dayTable, type Shift } from './cron-fields.ts';
+import { CronTimetable } from './cron-timetable.ts';
+import type { Timetable } from './timetable.ts';
+import { zoneOf } from './zone.ts';
+import { CronList } from './lists/cron-list.ts';
 
 /** The calendar of a schedule. A shift is part of its times, because it changes the candidates. */
 export interface CalendarPlan {

@@ -1,5 +1,5 @@
-import type { Refuse } from './cron-fields.js';
-import { dayNames } from './field-parser.js';
+import type { Refuse } from './cron-fields.ts';
+import { dayNames } from './field-parser.ts';
 
 export const cronDialects = ['AUTO', 'UNIX', 'QUARTZ', 'NODE'] as const;
 

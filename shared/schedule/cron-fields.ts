@@ -1,6 +1,6 @@
-import type { LtsError } from '../errors/lts-error.js';
-import { monthLength, toDayNumber, weekdayOf } from './civil-date.js';
-import type { NumberSet } from './number-set.js';
+import type { LtsError } from '../errors/lts-error.ts';
+import { monthLength, toDayNumber, weekdayOf } from './civil-date.ts';
+import type { NumberSet } from './number-set.ts';
 
 /** Makes the error for an expression from the faulty part and a remedy. */
 export type Refuse = (part: string, remedy: string) => LtsError;

@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type PlainDay, quartzCrons, type RandomCron, unixCrons } from '../../test/kit/random-cron.js';
-import { cron, type CronDialect } from './cron.js';
-import type { Timetable } from './timetable.js';
+import { type PlainDay, quartzCrons, type RandomCron, unixCrons } from '../../test/kit/random-cron.ts';
+import { cron, type CronDialect } from './cron.ts';
+import type { Timetable } from './timetable.ts';
 
 const first = Date.UTC(2024, 0, 1);
 const last = Date.UTC(2028, 0, 1);

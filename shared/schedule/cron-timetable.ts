@@ -1,8 +1,8 @@
-import { dayMs } from './civil-date.js';
-import type { CronFields } from './cron-fields.js';
-import { nextLocal } from './next-local.js';
-import type { Timetable } from './timetable.js';
-import type { OffsetPeriod, Zone } from './zone.js';
+import { dayMs } from './civil-date.ts';
+import type { CronFields } from './cron-fields.ts';
+import { nextLocal } from './next-local.ts';
+import type { Timetable } from './timetable.ts';
+import type { OffsetPeriod, Zone } from './zone.ts';
 
 /** The policy for local times that a forward jump of the clocks skips. DEFAULT: see CronTimetable. */
 export type GapPolicy = 'DEFAULT' | 'SKIP' | 'RUN_BEFORE' | 'RUN_AFTER';

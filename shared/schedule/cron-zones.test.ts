@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type RandomCron, unixCrons } from '../../test/kit/random-cron.js';
-import { SlowZone } from '../../test/kit/slow-zone-fires.js';
-import { cron, type GapPolicy, type OverlapPolicy } from './cron.js';
-import type { Timetable } from './timetable.js';
+import { type RandomCron, unixCrons } from '../../test/kit/random-cron.ts';
+import { SlowZone } from '../../test/kit/slow-zone-fires.ts';
+import { cron, type GapPolicy, type OverlapPolicy } from './cron.ts';
+import type { Timetable } from './timetable.ts';
 
 const dayMs = 86_400_000;
 const gaps = ['DEFAULT', 'SKIP', 'RUN_BEFORE', 'RUN_AFTER'] as const;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { cron, type CronDialect } from './cron.js';
+import { cron, type CronDialect } from './cron.ts';
 
 function fires(
   expression: string,

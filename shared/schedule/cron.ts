@@ -1,18 +1,18 @@
-import { LtsError } from '../errors/lts-error.js';
-import { quoted } from '../errors/quoted.js';
-import { bothReadings, type CronDialect, dialectOf, splitFields } from './cron-dialect.js';
-import type { Refuse, Shift } from './cron-fields.js';
-import { CronTimetable, type GapPolicy, type OverlapPolicy } from './cron-timetable.js';
-import { grid } from './grid.js';
-import { hasNoTimes, neverAt } from './never.js';
-import { parseNodeCron } from './node-cron.js';
-import { otherReadings } from './other-dialects.js';
-import { parseQuartzCron } from './quartz-cron.js';
-import { spreadBelow } from './spread.js';
-import type { Timetable } from './timetable.js';
-import { parseUnixCron } from './unix-cron.js';
-import { zoneOf } from './zone.js';
-import { CronList, splitExpressions } from './lists/cron-list.js';
+import { LtsError } from '../errors/lts-error.ts';
+import { quoted } from '../errors/quoted.ts';
+import { bothReadings, type CronDialect, dialectOf, splitFields } from './cron-dialect.ts';
+import type { Refuse, Shift } from './cron-fields.ts';
+import { CronTimetable, type GapPolicy, type OverlapPolicy } from './cron-timetable.ts';
+import { grid } from './grid.ts';
+import { hasNoTimes, neverAt } from './never.ts';
+import { parseNodeCron } from './node-cron.ts';
+import { otherReadings } from './other-dialects.ts';
+import { parseQuartzCron } from './quartz-cron.ts';
+import { spreadBelow } from './spread.ts';
+import type { Timetable } from './timetable.ts';
+import { parseUnixCron } from './unix-cron.ts';
+import { zoneOf } from './zone.ts';
+import { CronList, splitExpressions } from './lists/cron-list.ts';
 
 const unitMs = { S: 1_000, M: 60_000, H: 3_600_000, D: 86_400_000 } as const;
 
@@ -42,8 +42,8 @@ function parseEvery(text: string, spread: string, refuse: Refuse): Timetable {
 // 6L are the third and last Saturday instead of Friday. It does not know years, W, L-3 or ranges over the end, and it
 // loses fires in half-hour zones. So it reads only the fields of the dialect NODE, which it defines.
 
-export type { GapPolicy, OverlapPolicy } from './cron-timetable.js';
-export type { CronDialect } from './cron-dialect.js';
+export type { GapPolicy, OverlapPolicy } from './cron-timetable.ts';
+export type { CronDialect } from './cron-dialect.ts';
 
 const parsers = { UNIX: parseUnixCron, QUARTZ: parseQuartzCron, NODE: parseNodeCron } as const;
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { dailyWindow, type DailyWindowSpec } from './daily-window.js';
+import { dailyWindow, type DailyWindowSpec } from './daily-window.ts';
 
 const hour = 3_600_000;
 const dayMs = 24 * hour;

@@ -1,7 +1,7 @@
-import { LtsError } from '../errors/lts-error.js';
-import { dayMs, lastYear, toDayNumber, weekdayOf } from './civil-date.js';
-import type { Timetable } from './timetable.js';
-import { type Zone, zoneOf } from './zone.js';
+import { LtsError } from '../errors/lts-error.ts';
+import { dayMs, lastYear, toDayNumber, weekdayOf } from './civil-date.ts';
+import type { Timetable } from './timetable.ts';
+import { type Zone, zoneOf } from './zone.ts';
 
 /** A schedule that fires at an interval within a part of the day. */
 export interface DailyWindowSpec {

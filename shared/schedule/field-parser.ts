@@ -1,5 +1,5 @@
-import type { Refuse } from './cron-fields.js';
-import { spreadBelow } from './spread.js';
+import type { Refuse } from './cron-fields.ts';
+import { spreadBelow } from './spread.ts';
 
 /** A field of an expression, such as the hour. */
 export interface FieldSpec {

@@ -1,5 +1,5 @@
-import { LtsError } from '../errors/lts-error.js';
-import type { Timetable } from './timetable.js';
+import { LtsError } from '../errors/lts-error.ts';
+import type { Timetable } from './timetable.ts';
 
 /**
  * Returns the times first, first + interval, first + 2 * interval and so on, in milliseconds. Throws INVALID_ARGUMENT.

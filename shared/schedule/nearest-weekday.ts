@@ -1,5 +1,5 @@
-import { dayMs, lastYear, monthLength, toCivilDate, toDayNumber, weekdayOf } from './civil-date.js';
-import { type CronFields, dayFrom, daysOfMonth, type NearestWeekday, nextTimeOfDay } from './cron-fields.js';
+import { dayMs, lastYear, monthLength, toCivilDate, toDayNumber, weekdayOf } from './civil-date.ts';
+import { type CronFields, dayFrom, daysOfMonth, type NearestWeekday, nextTimeOfDay } from './cron-fields.ts';
 
 /** Returns the weekday (Monday to Friday) nearest to a day, within its month. */
 export function nearestWeekday(day: number, length: number, weekday: number): number {

@@ -1,6 +1,6 @@
-import { dayMs, lastYear, toCivilDate, toDayNumber } from './civil-date.js';
-import { type CronFields, dayFrom, daysOfMonth, nextTimeOfDay } from './cron-fields.js';
-import { nextNearest } from './nearest-weekday.js';
+import { dayMs, lastYear, toCivilDate, toDayNumber } from './civil-date.ts';
+import { type CronFields, dayFrom, daysOfMonth, nextTimeOfDay } from './cron-fields.ts';
+import { nextNearest } from './nearest-weekday.ts';
 
 /** Maximum distance over which a calendar moves a day. */
 export const maxShiftDays = 31;

@@ -1,9 +1,9 @@
 import { CronExpressionParser } from 'cron-parser';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { lastYear } from './civil-date.js';
-import { cron, type CronSpec } from './cron.js';
-import { previewFires } from './preview.js';
+import { lastYear } from './civil-date.ts';
+import { cron, type CronSpec } from './cron.ts';
+import { previewFires } from './preview.ts';
 
 const defaults = { dialect: 'NODE', zone: '', gap: 'DEFAULT', overlap: 'DEFAULT', spread: '' } as const;
 

@@ -1,9 +1,9 @@
 import type * as cronParser from 'cron-parser';
 import { loadCronParser } from '../on-demand.cjs';
-import { type CronFields, daysAsBits, type DayTable, dayTable, type Refuse, weekdaysAsBits } from './cron-fields.js';
-import { type FieldParser, type FieldSpec, parseField, parseStep } from './field-parser.js';
-import { NumberSet } from './number-set.js';
-import { unixGrammar, unixSpecs } from './unix-cron.js';
+import { type CronFields, daysAsBits, type DayTable, dayTable, type Refuse, weekdaysAsBits } from './cron-fields.ts';
+import { type FieldParser, type FieldSpec, parseField, parseStep } from './field-parser.ts';
+import { NumberSet } from './number-set.ts';
+import { unixGrammar, unixSpecs } from './unix-cron.ts';
 
 const specs: readonly FieldSpec[] = [
   { name: 'second', min: 0, max: 59 },

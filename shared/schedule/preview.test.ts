@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { cron } from './cron.js';
-import { formatInstant, formatLocal, parseInstant } from './instant.js';
-import { preview, previewFires } from './preview.js';
-import { parseTimeOfDay, parseWeekdays } from './window-text.js';
+import { cron } from './cron.ts';
+import { formatInstant, formatLocal, parseInstant } from './instant.ts';
+import { preview, previewFires } from './preview.ts';
+import { parseTimeOfDay, parseWeekdays } from './window-text.ts';
 
 const now = Date.parse('2026-01-01T00:00:00Z');
 

@@ -1,12 +1,12 @@
 import { z } from 'zod';
-import { LtsError, toLtsError } from '../errors/lts-error.js';
-import { formatDuration } from '../time/duration.js';
-import { cronDialects } from './cron-dialect.js';
-import { cron, type CronSpec } from './cron.js';
-import { formatInstant, parseInstant } from './instant.js';
-import { neverAt } from './never.js';
-import type { Timetable } from './timetable.js';
-import { type Zone, zoneOf } from './zone.js';
+import { LtsError, toLtsError } from '../errors/lts-error.ts';
+import { formatDuration } from '../time/duration.ts';
+import { cronDialects } from './cron-dialect.ts';
+import { cron, type CronSpec } from './cron.ts';
+import { formatInstant, parseInstant } from './instant.ts';
+import { neverAt } from './never.ts';
+import type { Timetable } from './timetable.ts';
+import { type Zone, zoneOf } from './zone.ts';
 
 /** A fire of a preview. */
 export interface PreviewedFire {

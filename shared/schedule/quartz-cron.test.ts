@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { packageRoot } from '../package-root.js';
-import { cron } from './cron.js';
+import { packageRoot } from '../package-root.ts';
+import { cron } from './cron.ts';
 
 function fires(expression: string, from: string, count: number, zone = ''): string[] {
   const timetable = cron({ expression, dialect: 'QUARTZ', zone, gap: 'DEFAULT', overlap: 'DEFAULT', spread: '' });

@@ -1,4 +1,4 @@
-import { lastYear } from './civil-date.js';
+import { lastYear } from './civil-date.ts';
 import {
   type CronFields,
   dayFrom,
@@ -10,10 +10,10 @@ import {
   type Refuse,
   tableIndex,
   weekdaysAsBits,
-} from './cron-fields.js';
-import { dayNames, type FieldGrammar, type FieldSpec, monthNames, parseField } from './field-parser.js';
-import { nearestWeekday } from './nearest-weekday.js';
-import { NumberSet } from './number-set.js';
+} from './cron-fields.ts';
+import { dayNames, type FieldGrammar, type FieldSpec, monthNames, parseField } from './field-parser.ts';
+import { nearestWeekday } from './nearest-weekday.ts';
+import { NumberSet } from './number-set.ts';
 
 export const quartzSpecs = {
   second: { name: 'second', min: 0, max: 59 },

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { LtsError } from '../errors/lts-error.js';
-import { decodeJob, encodeJob } from '../grpc/codecs/job-codec.js';
-import { checkDecodedJob, checkJob } from '../job/check-job.js';
-import { planFromText, planOf, planToText, timetableOf } from './schedule-plan.js';
+import { LtsError } from '../errors/lts-error.ts';
+import { decodeJob, encodeJob } from '../grpc/codecs/job-codec.ts';
+import { checkDecodedJob, checkJob } from '../job/check-job.ts';
+import { planFromText, planOf, planToText, timetableOf } from './schedule-plan.ts';
 
 const now = Date.UTC(2030, 0, 1);
 const minimalJob = { task_id: 't', node_group: 'g' };

@@ -1,16 +1,16 @@
-import { lruCache } from '../lru-cache.js';
-import { LtsError } from '../errors/lts-error.js';
-import type { Job, Job__Output } from '../grpc/generated/lts/v1/Job.js';
-import { type CalendarPlan, calendarPlanOf, shiftOf } from './calendar-plan.js';
-import type { Shift } from './cron-fields.js';
-import { cron, type CronDialect, type GapPolicy, type OverlapPolicy } from './cron.js';
-import { dailyWindow } from './daily-window.js';
-import { grid } from './grid.js';
-import { formatInstant } from './instant.js';
-import { hasNoTimes, isNever, isReboot } from './never.js';
-import { isSpread, spreadOf } from './spread.js';
-import type { Timetable } from './timetable.js';
-import { zoneOf } from './zone.js';
+import { lruCache } from '../lru-cache.ts';
+import { LtsError } from '../errors/lts-error.ts';
+import type { Job, Job__Output } from '../grpc/generated/lts/v1/Job.ts';
+import { type CalendarPlan, calendarPlanOf, shiftOf } from './calendar-plan.ts';
+import type { Shift } from './cron-fields.ts';
+import { cron, type CronDialect, type GapPolicy, type OverlapPolicy } from './cron.ts';
+import { dailyWindow } from './daily-window.ts';
+import { grid } from './grid.ts';
+import { formatInstant } from './instant.ts';
+import { hasNoTimes, isNever, isReboot } from './never.ts';
+import { isSpread, spreadOf } from './spread.ts';
+import type { Timetable } from './timetable.ts';
+import { zoneOf } from './zone.ts';
 
 /** The fire times of a schedule and the policies for its fires. A plain value with times in milliseconds. */
 export interface SchedulePlan {

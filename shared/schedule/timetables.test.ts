@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { bounded } from './schedule-plan.js';
-import { grid } from './grid.js';
-import { NumberSet } from './number-set.js';
+import { bounded } from './schedule-plan.ts';
+import { grid } from './grid.ts';
+import { NumberSet } from './number-set.ts';
 
 describe('a grid', () => {
   it('has the first time and one more after every interval', () => {

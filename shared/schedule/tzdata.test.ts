@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { tzdataDiffers, tzdataVersion } from './tzdata.js';
+import { tzdataDiffers, tzdataVersion } from './tzdata.ts';
 
 it('returns the version of the rules of this process', () => {
   expect(tzdataVersion).toMatch(/^20\d\d[a-z]$/);

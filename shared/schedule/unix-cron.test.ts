@@ -1,8 +1,8 @@
 import { CronExpressionParser } from 'cron-parser';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { unixCrons } from '../../test/kit/random-cron.js';
-import { cron } from './cron.js';
+import { unixCrons } from '../../test/kit/random-cron.ts';
+import { cron } from './cron.ts';
 
 const from = Date.UTC(2026, 0, 1);
 

@@ -1,6 +1,6 @@
-import { type CronFields, daysAsBits, dayTable, type Refuse, weekdaysAsBits } from './cron-fields.js';
-import { dayNames, type FieldGrammar, type FieldSpec, monthNames, parseField } from './field-parser.js';
-import { NumberSet } from './number-set.js';
+import { type CronFields, daysAsBits, dayTable, type Refuse, weekdaysAsBits } from './cron-fields.ts';
+import { dayNames, type FieldGrammar, type FieldSpec, monthNames, parseField } from './field-parser.ts';
+import { NumberSet } from './number-set.ts';
 
 export const unixSpecs = {
   minute: { name: 'minute', min: 0, max: 59 },

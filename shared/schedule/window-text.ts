@@ -1,4 +1,4 @@
-import { dayMs } from './civil-date.js';
+import { dayMs } from './civil-date.ts';
 
 const weekdayNames = ['MON', 'TUE', 'WED', 'THU', 'FRI', 'SAT', 'SUN'];
 

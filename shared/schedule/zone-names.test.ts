@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { unclearZone } from './zone-names.js';
+import { unclearZone } from './zone-names.ts';
 
 it.each([
   ['BST', 'time zone BST is read as Asia/Dhaka; give the whole name, such as Europe/London if that is meant'],

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { zoneOf } from './zone.js';
+import { zoneOf } from './zone.ts';
 
 /** Computes the offset from the fields that Intl shows, unlike the tested code. */
 function offsetOf(format: Intl.DateTimeFormat, at: number): number {

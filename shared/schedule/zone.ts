@@ -1,8 +1,8 @@
 // The console imports types through this module, but must not run it: not all browsers have Temporal.
 /// <reference lib="esnext.temporal" />
-import { LtsError } from '../errors/lts-error.js';
-import { quoted } from '../errors/quoted.js';
-import { dayMs } from './civil-date.js';
+import { LtsError } from '../errors/lts-error.ts';
+import { quoted } from '../errors/quoted.ts';
+import { dayMs } from './civil-date.ts';
 
 /**
  * A period in which a zone has one UTC offset. The first and the last one are endless. Times are milliseconds. The

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { Mask } from './mask.js';
-import { formsOf } from './secret-forms.js';
+import { Mask } from './mask.ts';
+import { formsOf } from './secret-forms.ts';
 
 const maskOf = (...values: string[]): Mask => new Mask(values.flatMap(formsOf));
 const value = `p@ss w/"ü'<&+~*\\1`;

@@ -1,5 +1,5 @@
 import { unescape as percentDecoded } from 'node:querystring';
-import { maxTextBytes } from '../text/cap-text.js';
+import { maxTextBytes } from '../text/cap-text.ts';
 
 export const secretMark = '***';
 

@@ -1,10 +1,10 @@
 import { dirname, resolve } from 'node:path';
 import { z } from 'zod';
-import { readConfigFile, readRegularFile, withoutFinalNewline } from '../config/config-file.js';
-import { hostEnvironment } from '../config/host-environment.js';
-import { list, path, target, text } from '../config/kinds.js';
-import { messageOf } from '../errors/lts-error.js';
-import { secretNameForm, secretNameRule } from './references.js';
+import { readConfigFile, readRegularFile, withoutFinalNewline } from '../config/config-file.ts';
+import { hostEnvironment } from '../config/host-environment.ts';
+import { list, path, target, text } from '../config/kinds.ts';
+import { messageOf } from '../errors/lts-error.ts';
+import { secretNameForm, secretNameRule } from './references.ts';
 
 /** An entry of --secrets. */
 export interface Secret {

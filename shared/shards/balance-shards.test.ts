@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { balanceShards, type ShardWorker } from './balance-shards.js';
+import { balanceShards, type ShardWorker } from './balance-shards.ts';
 
 const worker = (nodeId: string, running = 0): ShardWorker => ({ nodeId, running });
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index);

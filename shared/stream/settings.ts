@@ -1,9 +1,9 @@
-import { messageOf } from '../errors/lts-error.js';
-import type { StreamSettings } from '../grpc/generated/lts/v1/StreamSettings.js';
-import { message, milliseconds, refuse, shortText, texts, whole } from '../job/field-checks.js';
-import { parseTimeOfDay, parseWeekdays } from '../schedule/window-text.js';
-import { zoneOf } from '../schedule/zone.js';
-import { readWindow, type StreamWindow } from './windows.js';
+import { messageOf } from '../errors/lts-error.ts';
+import type { StreamSettings } from '../grpc/generated/lts/v1/StreamSettings.ts';
+import { message, milliseconds, refuse, shortText, texts, whole } from '../job/field-checks.ts';
+import { parseTimeOfDay, parseWeekdays } from '../schedule/window-text.ts';
+import { zoneOf } from '../schedule/zone.ts';
+import { readWindow, type StreamWindow } from './windows.ts';
 
 const members = message({
   threads: whole(0, 1_000, ''),

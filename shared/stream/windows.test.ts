@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { readWindows, type StreamWindow } from './windows.js';
+import { readWindows, type StreamWindow } from './windows.ts';
 
 /** Milliseconds until the windows are open. */
 function opensIn(windows: StreamWindow[] | undefined, zone: string, at: string): number {

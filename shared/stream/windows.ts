@@ -1,10 +1,10 @@
-import { messageOf } from '../errors/lts-error.js';
-import { cron } from '../schedule/cron.js';
-import { dailyWindow } from '../schedule/daily-window.js';
-import type { Timetable } from '../schedule/timetable.js';
-import { parseTimeOfDay } from '../schedule/window-text.js';
-import { parseDuration } from '../time/duration.js';
-import { hasNoTimes } from '../schedule/never.js';
+import { messageOf } from '../errors/lts-error.ts';
+import { cron } from '../schedule/cron.ts';
+import { dailyWindow } from '../schedule/daily-window.ts';
+import type { Timetable } from '../schedule/timetable.ts';
+import { parseTimeOfDay } from '../schedule/window-text.ts';
+import { parseDuration } from '../time/duration.ts';
+import { hasNoTimes } from '../schedule/never.ts';
 
 /** A daily time window, such as 22:00 to 06:00. */
 export interface DailyStreamWindow {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { capResult, capText } from './cap-text.js';
-import { cutMark, isTruncated, truncationOf } from './truncated.js';
+import { capResult, capText } from './cap-text.ts';
+import { cutMark, isTruncated, truncationOf } from './truncated.ts';
 
 describe('capText', () => {
   it('leaves a text that fits as it is', () => {

@@ -1,4 +1,4 @@
-import { cutMark, isTruncated, originalBytes, sizedMark, truncatedKindOf } from './truncated.js';
+import { cutMark, isTruncated, originalBytes, sizedMark, truncatedKindOf } from './truncated.ts';
 
 /** Maximum size of a result message and of a log line, in bytes of UTF-8. */
 export const maxTextBytes = 64 * 1024;

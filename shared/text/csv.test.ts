@@ -1,6 +1,6 @@
 import { parse } from 'csv-parse/sync';
 import { expect, it } from 'vitest';
-import { csvLine } from './csv.js';
+import { csvLine } from './csv.ts';
 
 it('writes rows that come back as they were', () => {
   const rows = [

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { plainJson } from './plain-json.js';
+import { plainJson } from './plain-json.ts';
 
 it.each<[unknown, string]>([
   [Promise.resolve(5), 'a Promise'],

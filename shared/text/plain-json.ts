@@ -1,4 +1,4 @@
-import { LtsError, messageOf } from '../errors/lts-error.js';
+import { LtsError, messageOf } from '../errors/lts-error.ts';
 
 /**
  * Returns the JSON of a value, or '' for undefined. Throws INVALID_ARGUMENT for values that JSON would silently turn

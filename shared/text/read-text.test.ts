@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { readText, withoutMark } from './read-text.js';
+import { readText, withoutMark } from './read-text.ts';
 
 const text = '{"name":"Zoë 東京 👋"}\r\n';
 const wide = Buffer.from(`\uFEFF${text}`, 'utf16le');

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { Clock } from './clock.js';
-import { ClockEstimate } from './clock-estimate.js';
+import type { Clock } from './clock.ts';
+import { ClockEstimate } from './clock-estimate.ts';
 
 describe('ClockEstimate', () => {
   /** A host whose wall clock is so far ahead of its monotonic one. */

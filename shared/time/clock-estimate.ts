@@ -1,4 +1,4 @@
-import type { Clock } from './clock.js';
+import type { Clock } from './clock.ts';
 
 /** Lifetime of the best measurement in milliseconds. It is limited because clocks drift. */
 const sampleTtlMs = 60_000;

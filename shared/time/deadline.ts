@@ -1,5 +1,5 @@
-import { LtsError } from '../errors/lts-error.js';
-import { type Clock, systemClock } from './clock.js';
+import { LtsError } from '../errors/lts-error.ts';
+import { type Clock, systemClock } from './clock.ts';
 
 /** Settles like `work`, or rejects with DEADLINE_PASSED after `timeoutMs`; `work` itself is not stopped. */
 export function withDeadline<T>(

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { roughDuration } from './duration.js';
+import { roughDuration } from './duration.ts';
 
 describe('roughDuration', () => {
   it.each([

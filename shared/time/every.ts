@@ -1,4 +1,4 @@
-import type { Clock, Timer } from './clock.js';
+import type { Clock, Timer } from './clock.ts';
 
 /**
  * Calls back when this many milliseconds have passed since the last call ended, until it is cancelled. Does not keep

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { VirtualClock } from '../../test/kit/virtual-clock.js';
-import { Pacer } from './pacer.js';
+import { VirtualClock } from '../../test/kit/virtual-clock.ts';
+import { Pacer } from './pacer.ts';
 
 it('lets a burst pass, then one action per interval, and a burst again after a pause', async () => {
   const clock = new VirtualClock();

@@ -1,4 +1,4 @@
-import type { Clock, Timer } from './clock.js';
+import type { Clock, Timer } from './clock.ts';
 
 /** Number of actions in a row that never wait, so that a single job is as quick as without a pacer. */
 const burst = 10;

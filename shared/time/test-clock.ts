@@ -1,8 +1,8 @@
 import { AsyncResource } from 'node:async_hooks';
 import { randomFillSync } from 'node:crypto';
 import { performance } from 'node:perf_hooks';
-import { idGenerator } from '../ids.js';
-import { SystemClock, type TestTime, type Timer, type TimerOptions } from './clock.js';
+import { idGenerator } from '../ids.ts';
+import { SystemClock, type TestTime, type Timer, type TimerOptions } from './clock.ts';
 
 /** The real timers, taken before a test framework replaces them. */
 const real = { setTimeout, clearTimeout, setImmediate, monotonic: performance.now.bind(performance) };

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { timeSlices } from './time-slices.js';
+import { timeSlices } from './time-slices.ts';
 
 it('lets other work run once in each 20 ms of a loop', async () => {
   let now = 0;

@@ -1,4 +1,4 @@
-import type { Clock } from './clock.js';
+import type { Clock } from './clock.ts';
 
 /** Time for which a loop may keep the thread. */
 const sliceMs = 20;

@@ -1,6 +1,6 @@
-import { readGivenFields, withTraceFields } from '../grpc/codecs/job-codec.js';
-import type { Job__Output } from '../grpc/generated/lts/v1/Job.js';
-import { linkState, traceFields, traceOfJob } from './trace-context.js';
+import { readGivenFields, withTraceFields } from '../grpc/codecs/job-codec.ts';
+import type { Job__Output } from '../grpc/generated/lts/v1/Job.ts';
+import { linkState, traceFields, traceOfJob } from './trace-context.ts';
 
 /** Returns the bytes of a submitted job without invalid trace fields, and those of a schedule without any. */
 export function withValidTrace(bytes: Buffer, job: Job__Output): Buffer {

@@ -1,5 +1,5 @@
-import { version } from '../version.js';
-import { type TraceContext, traceContextOf, traceIdOf } from './trace-context.js';
+import { version } from '../version.ts';
+import { type TraceContext, traceContextOf, traceIdOf } from './trace-context.ts';
 
 /*
  * Spans through the application's own `@opentelemetry/api`, which is passed in and so is no dependency. The trace context

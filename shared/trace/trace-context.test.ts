@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { decodeJob, encodeJob, encodeSlowly, readGivenFields } from '../grpc/codecs/job-codec.js';
-import { decodePlainJob, encodePlainJob } from '../grpc/codecs/hot-codecs.js';
-import { checkJob } from '../job/check-job.js';
-import { withValidTrace } from './job-bytes.js';
-import { traceContextOf, validTraceParent, validTraceState } from './trace-context.js';
+import { decodeJob, encodeJob, encodeSlowly, readGivenFields } from '../grpc/codecs/job-codec.ts';
+import { decodePlainJob, encodePlainJob } from '../grpc/codecs/hot-codecs.ts';
+import { checkJob } from '../job/check-job.ts';
+import { withValidTrace } from './job-bytes.ts';
+import { traceContextOf, validTraceParent, validTraceState } from './trace-context.ts';
 
 // The values are the examples of W3C Trace Context, and variants that its grammar allows or forbids.
 const [traceId, parentId] = ['4bf92f3577b34da6a3ce929d0e0e4736', '00f067aa0ba902b7'];

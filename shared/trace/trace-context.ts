@@ -1,4 +1,4 @@
-import { isSchedule } from '../job/check-schedule.js';
+import { isSchedule } from '../job/check-schedule.ts';
 
 /** A W3C trace context, with the names of its headers. It is also a carrier for OpenTelemetry's propagators. */
 export interface TraceContext {

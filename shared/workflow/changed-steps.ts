@@ -1,9 +1,9 @@
-import type { InstanceState } from '../grpc/generated/lts/v1/InstanceState.js';
-import { endCauseOf, type ReportedEnd } from '../job/ends/end-cause.js';
-import type { Rerun } from '../grpc/generated/lts/v1/Rerun.js';
-import type { Job } from '../grpc/generated/lts/v1/Job.js';
-import type { BegunStep } from './plan-steps.js';
-import { rejectionText } from './decision.js';
+import type { InstanceState } from '../grpc/generated/lts/v1/InstanceState.ts';
+import { endCauseOf, type ReportedEnd } from '../job/ends/end-cause.ts';
+import type { Rerun } from '../grpc/generated/lts/v1/Rerun.ts';
+import type { Job } from '../grpc/generated/lts/v1/Job.ts';
+import type { BegunStep } from './plan-steps.ts';
+import { rejectionText } from './decision.ts';
 
 /*
  * Changes by users to a running workflow are stored as parts of its run, beside its steps. The names of these parts

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import type { Job } from '../grpc/generated/lts/v1/Job.js';
-import { decodeJob, encodeJob } from '../grpc/codecs/job-codec.js';
-import { withoutSecrets } from '../job/built-in-jobs.js';
-import { withSecretsOf } from '../job/kept-values.js';
-import { checkDecodedJob, checkJob } from '../job/check-job.js';
+import type { Job } from '../grpc/generated/lts/v1/Job.ts';
+import { decodeJob, encodeJob } from '../grpc/codecs/job-codec.ts';
+import { withoutSecrets } from '../job/built-in-jobs.ts';
+import { withSecretsOf } from '../job/kept-values.ts';
+import { checkDecodedJob, checkJob } from '../job/check-job.ts';
 
 const work = { type: 'work' };
 

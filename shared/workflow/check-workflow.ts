@@ -1,10 +1,10 @@
-import type { Job, Job__Output } from '../grpc/generated/lts/v1/Job.js';
-import type { Step } from '../grpc/generated/lts/v1/Step.js';
-import { isEmptyValue } from '../grpc/empty-value.js';
-import { invalidField } from '../errors/lts-error.js';
-import { refuse } from '../job/field-checks.js';
-import { orderSteps } from './order-steps.js';
-import { signalsOf } from './item-signals.js';
+import type { Job, Job__Output } from '../grpc/generated/lts/v1/Job.ts';
+import type { Step } from '../grpc/generated/lts/v1/Step.ts';
+import { isEmptyValue } from '../grpc/empty-value.ts';
+import { invalidField } from '../errors/lts-error.ts';
+import { refuse } from '../job/field-checks.ts';
+import { orderSteps } from './order-steps.ts';
+import { signalsOf } from './item-signals.ts';
 
 const maxEdges = 10_000;
 const maxWorkflowBytes = 1024 * 1024;

@@ -2,8 +2,8 @@
  * What "run now" does to a sleeping durable run. The tracker moves the `until` of one entry into the past, in the stored
  * journal. So whoever decides the waits from that journal needs no further rule, and workers of every release obey it.
  */
-import { applyRecord, type ChunkedJournal } from './journal-chunks.js';
-import { type Journal, type JournalEntry, stateOfEntry } from './journal.js';
+import { applyRecord, type ChunkedJournal } from './journal-chunks.ts';
+import { type Journal, type JournalEntry, stateOfEntry } from './journal.ts';
 
 /** The sleep or the delay of a step's retry that ends, or the wait for a signal or message that forbids this. */
 export type EarlyWake = { ends: JournalEntry } | { refusedBy: JournalEntry };

@@ -1,4 +1,4 @@
-import { derivedId } from '../ids.js';
+import { derivedId } from '../ids.ts';
 
 /**
  * The id of the job that runs a step in another group. It is the same for all attempts.

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { decodeJob, encodeJob } from '../grpc/codecs/job-codec.js';
-import type { Step } from '../grpc/generated/lts/v1/Step.js';
-import { checkJob } from '../job/check-job.js';
-import { demandedCapabilities } from '../job/job-tree.js';
-import { sizedMark } from '../text/truncated.js';
-import { type BegunStep, nextSteps, planSteps } from './plan-steps.js';
+import { decodeJob, encodeJob } from '../grpc/codecs/job-codec.ts';
+import type { Step } from '../grpc/generated/lts/v1/Step.ts';
+import { checkJob } from '../job/check-job.ts';
+import { demandedCapabilities } from '../job/job-tree.ts';
+import { sizedMark } from '../text/truncated.ts';
+import { type BegunStep, nextSteps, planSteps } from './plan-steps.ts';
 
 const list: Step = { name: 'list', job: {} };
 const each: Step = { name: 'each', job: {}, after: [{ step: 'list' }], for_each: { step: 'list' } };

@@ -1,10 +1,10 @@
-import type { Job } from '../grpc/generated/lts/v1/Job.js';
-import { signalNameCheck } from '../job/run-state.js';
-import { refuse } from '../job/field-checks.js';
-import { stringifyExactly } from '../text/exact-json.js';
-import { jsonAt } from './meets-condition.js';
-import { itemText } from './step-items.js';
-import { withJobs } from './with-jobs.js';
+import type { Job } from '../grpc/generated/lts/v1/Job.ts';
+import { signalNameCheck } from '../job/run-state.ts';
+import { refuse } from '../job/field-checks.ts';
+import { stringifyExactly } from '../text/exact-json.ts';
+import { jsonAt } from './meets-condition.ts';
+import { itemText } from './step-items.ts';
+import { withJobs } from './with-jobs.ts';
 
 /** The signals that a job or its steps wait for, at any depth. */
 export function signalsOf({ wait, workflow }: Job): string[] {

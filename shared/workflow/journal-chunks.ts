@@ -2,8 +2,8 @@
  * Format 2 of a journal: a log of records. The older ones lie in chunks, which never change, and the newest in the
  * checkpoint. So a step writes a few KiB besides its result, however long the run is. Only the checkpoint makes a chunk count.
  */
-import type { JournalChunk__Output } from '../grpc/generated/lts/v1/JournalChunk.js';
-import { type Journal, type JournalEntry, jsonOfEntry } from './journal.js';
+import type { JournalChunk__Output } from '../grpc/generated/lts/v1/JournalChunk.ts';
+import { type Journal, type JournalEntry, jsonOfEntry } from './journal.ts';
 
 export type JournalChunk = JournalChunk__Output;
 

@@ -1,4 +1,4 @@
-import type { EndCause } from '../job/ends/end-cause.js';
+import type { EndCause } from '../job/ends/end-cause.ts';
 
 /**
  * Start of the message of an interrupted attempt that keeps the outcome of its runner. One line of JSON follows, and then

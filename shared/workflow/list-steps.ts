@@ -1,12 +1,12 @@
-import type { Edge__Output } from '../grpc/generated/lts/v1/Edge.js';
-import type { Instance__Output } from '../grpc/generated/lts/v1/Instance.js';
-import type { ListInstancesRequest } from '../grpc/generated/lts/v1/ListInstancesRequest.js';
-import type { ListInstancesResponse__Output } from '../grpc/generated/lts/v1/ListInstancesResponse.js';
-import type { Step__Output } from '../grpc/generated/lts/v1/Step.js';
-import { readSteps } from './changed-steps.js';
-import { planSteps, type StepState } from './plan-steps.js';
-import { proxiedStep } from './step-elsewhere.js';
-import { withItemSteps } from './step-items.js';
+import type { Edge__Output } from '../grpc/generated/lts/v1/Edge.ts';
+import type { Instance__Output } from '../grpc/generated/lts/v1/Instance.ts';
+import type { ListInstancesRequest } from '../grpc/generated/lts/v1/ListInstancesRequest.ts';
+import type { ListInstancesResponse__Output } from '../grpc/generated/lts/v1/ListInstancesResponse.ts';
+import type { Step__Output } from '../grpc/generated/lts/v1/Step.ts';
+import { readSteps } from './changed-steps.ts';
+import { planSteps, type StepState } from './plan-steps.ts';
+import { proxiedStep } from './step-elsewhere.ts';
+import { withItemSteps } from './step-items.ts';
 
 const pageSize = 1_000;
 

@@ -1,5 +1,5 @@
-import type { Condition } from '../grpc/generated/lts/v1/Condition.js';
-import { ExactNumber, parseExactly } from '../text/exact-json.js';
+import type { Condition } from '../grpc/generated/lts/v1/Condition.ts';
+import { ExactNumber, parseExactly } from '../text/exact-json.ts';
 
 /** A value in a result, as it is written there. */
 interface Value {

@@ -1,4 +1,4 @@
-import type { Step } from '../grpc/generated/lts/v1/Step.js';
+import type { Step } from '../grpc/generated/lts/v1/Step.ts';
 
 /** The steps in topological order, or the names of steps that form a cycle. */
 export type StepOrder = { steps: Step[]; circle?: undefined } | { steps?: undefined; circle: string[] };

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
-import { encodeJob } from '../grpc/codecs/job-codec.js';
-import type { Job__Output } from '../grpc/generated/lts/v1/Job.js';
-import { fieldsWhere } from '../job/job-fields.js';
+import { encodeJob } from '../grpc/codecs/job-codec.ts';
+import type { Job__Output } from '../grpc/generated/lts/v1/Job.ts';
+import { fieldsWhere } from '../job/job-fields.ts';
 
 /** The fields that determine the work of a part. */
 export const contentFields: ReturnType<typeof fieldsWhere> = fieldsWhere(({ kind }) => kind === 'content');

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { derivedId, timeOfId } from '../ids.js';
+import { derivedId, timeOfId } from '../ids.ts';
 
 /** A number as shards and unnamed parts have it. */
 export const numberForm: RegExp = /^(?:0|[1-9]\d{0,8})$/;

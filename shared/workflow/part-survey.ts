@@ -1,6 +1,6 @@
-import type { Job, Job__Output } from '../grpc/generated/lts/v1/Job.js';
-import { journalPrefix } from './journal.js';
-import { secretsOf } from '../job/built-in-jobs.js';
+import type { Job, Job__Output } from '../grpc/generated/lts/v1/Job.ts';
+import { journalPrefix } from './journal.ts';
+import { secretsOf } from '../job/built-in-jobs.ts';
 
 /** Decides, for tracker and worker alike, whether a retry can take over the parts that a runner has added. */
 export class PartSurvey {

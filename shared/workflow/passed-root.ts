@@ -1,5 +1,5 @@
 /* The root run as a run passes it on. */
-import type { RootRun } from '../grpc/generated/lts/v1/RootRun.js';
+import type { RootRun } from '../grpc/generated/lts/v1/RootRun.ts';
 
 /** Returns it for steps, and for parts that are jobs. It tells them of a key around them. */
 export function rootForJobs(root: RootRun, limitKey: string | undefined): RootRun {

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import type { Edge } from '../grpc/generated/lts/v1/Edge.js';
-import type { Step } from '../grpc/generated/lts/v1/Step.js';
-import { capResult } from '../text/cap-text.js';
-import { meetsCondition } from './meets-condition.js';
-import { type BegunStep, planSteps } from './plan-steps.js';
+import type { Edge } from '../grpc/generated/lts/v1/Edge.ts';
+import type { Step } from '../grpc/generated/lts/v1/Step.ts';
+import { capResult } from '../text/cap-text.ts';
+import { meetsCondition } from './meets-condition.ts';
+import { type BegunStep, planSteps } from './plan-steps.ts';
 
 const succeeded = { end: 'SUCCEEDED', result: '' } as const;
 const failed = { end: 'FAILED', result: 'no disk' } as const;

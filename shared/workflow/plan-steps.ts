@@ -1,14 +1,14 @@
-import type { Edge } from '../grpc/generated/lts/v1/Edge.js';
-import { type EndCause, isUnknownEnd } from '../job/ends/end-cause.js';
-import type { Rerun } from '../grpc/generated/lts/v1/Rerun.js';
-import type { Step } from '../grpc/generated/lts/v1/Step.js';
-import type { Workflow } from '../grpc/generated/lts/v1/Workflow.js';
-import { isTruncatedResult } from '../text/truncated.js';
-import { meetsCondition } from './meets-condition.js';
-import { orderSteps } from './order-steps.js';
-import { inputError, resultError } from './step-inputs.js';
-import { timeoutPart } from './changed-steps.js';
-import { readDecision } from './decision.js';
+import type { Edge } from '../grpc/generated/lts/v1/Edge.ts';
+import { type EndCause, isUnknownEnd } from '../job/ends/end-cause.ts';
+import type { Rerun } from '../grpc/generated/lts/v1/Rerun.ts';
+import type { Step } from '../grpc/generated/lts/v1/Step.ts';
+import type { Workflow } from '../grpc/generated/lts/v1/Workflow.ts';
+import { isTruncatedResult } from '../text/truncated.ts';
+import { meetsCondition } from './meets-condition.ts';
+import { orderSteps } from './order-steps.ts';
+import { inputError, resultError } from './step-inputs.ts';
+import { timeoutPart } from './changed-steps.ts';
+import { readDecision } from './decision.ts';
 
 /** The state of a step whose job has begun. */
 export interface BegunStep {

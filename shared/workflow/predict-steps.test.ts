@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { BegunStep } from './plan-steps.js';
-import { stepsOfRetry, remainingSteps } from './predict-steps.js';
+import type { BegunStep } from './plan-steps.ts';
+import { stepsOfRetry, remainingSteps } from './predict-steps.ts';
 
 const step = (name: string, ...after: object[]): object => ({ name, after });
 const done: BegunStep = { end: 'SUCCEEDED', result: '{"rows":2}' };

@@ -1,7 +1,7 @@
-import type { Rerun } from '../grpc/generated/lts/v1/Rerun.js';
-import type { Workflow } from '../grpc/generated/lts/v1/Workflow.js';
-import { planWorkflowRerun } from '../rerun/plan-workflow.js';
-import { type BegunStep, planSteps } from './plan-steps.js';
+import type { Rerun } from '../grpc/generated/lts/v1/Rerun.ts';
+import type { Workflow } from '../grpc/generated/lts/v1/Workflow.ts';
+import { planWorkflowRerun } from '../rerun/plan-workflow.ts';
+import { type BegunStep, planSteps } from './plan-steps.ts';
 
 type Begun = ReadonlyMap<string, BegunStep>;
 

@@ -1,6 +1,6 @@
-import type { Job } from '../grpc/generated/lts/v1/Job.js';
-import type { Step } from '../grpc/generated/lts/v1/Step.js';
-import { stepOfPart } from './changed-steps.js';
+import type { Job } from '../grpc/generated/lts/v1/Job.ts';
+import type { Step } from '../grpc/generated/lts/v1/Step.ts';
+import { stepOfPart } from './changed-steps.ts';
 
 /*
  * A step in another group is a job of that group. In the workflow it is a proxy: an inner workflow of the same name with

@@ -1,8 +1,8 @@
-import type { ForEach } from '../grpc/generated/lts/v1/ForEach.js';
-import type { Step } from '../grpc/generated/lts/v1/Step.js';
-import { isTruncatedResult, truncationOf } from '../text/truncated.js';
-import type { BegunStep } from './plan-steps.js';
-import { listAt, maxItems } from './step-items.js';
+import type { ForEach } from '../grpc/generated/lts/v1/ForEach.ts';
+import type { Step } from '../grpc/generated/lts/v1/Step.ts';
+import { isTruncatedResult, truncationOf } from '../text/truncated.ts';
+import type { BegunStep } from './plan-steps.ts';
+import { listAt, maxItems } from './step-items.ts';
 
 /** Maximum size of the results that one step gets. */
 export const maxInputBytes = 1024 * 1024;

@@ -1,7 +1,7 @@
-import type { ForEach } from '../grpc/generated/lts/v1/ForEach.js';
-import type { Workflow } from '../grpc/generated/lts/v1/Workflow.js';
-import { stringifyExactly } from '../text/exact-json.js';
-import { jsonAt } from './meets-condition.js';
+import type { ForEach } from '../grpc/generated/lts/v1/ForEach.ts';
+import type { Workflow } from '../grpc/generated/lts/v1/Workflow.ts';
+import { stringifyExactly } from '../text/exact-json.ts';
+import { jsonAt } from './meets-condition.ts';
 
 /*
  * A step with `for_each` is one part of its run, like any other step. That part is an item run: an inner workflow whose

@@ -1,7 +1,7 @@
 /** The field `undoes`, by which a step or a failure handler declares that it takes back earlier work. */
-import type { Edge } from '../grpc/generated/lts/v1/Edge.js';
-import type { Step } from '../grpc/generated/lts/v1/Step.js';
-import { orderSteps, withFollowers } from './order-steps.js';
+import type { Edge } from '../grpc/generated/lts/v1/Edge.ts';
+import type { Step } from '../grpc/generated/lts/v1/Step.ts';
+import { orderSteps, withFollowers } from './order-steps.ts';
 
 /** Whether a step can begin after the failure of one of the matching steps. */
 export function followsFailure(

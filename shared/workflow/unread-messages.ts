@@ -1,5 +1,5 @@
-import type { RunMessage__Output } from '../grpc/generated/lts/v1/RunMessage.js';
-import type { RequestOf, ResponseOf } from '../grpc/methods.js';
+import type { RunMessage__Output } from '../grpc/generated/lts/v1/RunMessage.ts';
+import type { RequestOf, ResponseOf } from '../grpc/methods.ts';
 
 type List = (request: RequestOf<'JobService/ListMessages'>) => Promise<ResponseOf<'JobService/ListMessages'>>;
 

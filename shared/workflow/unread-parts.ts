@@ -1,7 +1,7 @@
 /* Failed parts that the code of their run has never read fail that run, like an unhandled rejection. */
-import { counted } from '../text/counted.js';
-import { hasFailedParts, type JournalEntry } from './journal.js';
-import type { JournalRecord } from './journal-chunks.js';
+import { counted } from '../text/counted.ts';
+import { hasFailedParts, type JournalEntry } from './journal.ts';
+import type { JournalRecord } from './journal-chunks.ts';
 
 /** Returns the error of such a run. The batch of the shards has the empty name. */
 export function unreadPartsText(batch: string, failed: number): string {

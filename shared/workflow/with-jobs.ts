@@ -1,5 +1,5 @@
-import type { Job } from '../grpc/generated/lts/v1/Job.js';
-import type { Workflow } from '../grpc/generated/lts/v1/Workflow.js';
+import type { Job } from '../grpc/generated/lts/v1/Job.ts';
+import type { Workflow } from '../grpc/generated/lts/v1/Workflow.ts';
 
 /** The workflow with the job of each step replaced. */
 export function withJobs(workflow: Workflow, change: (job: Job, name: string) => Job): Workflow {

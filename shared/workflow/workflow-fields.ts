@@ -1,5 +1,5 @@
-import { isEmptyValue } from '../grpc/empty-value.js';
-import type { Condition } from '../grpc/generated/lts/v1/Condition.js';
+import { isEmptyValue } from '../grpc/empty-value.ts';
+import type { Condition } from '../grpc/generated/lts/v1/Condition.ts';
 import {
   type FieldCheck,
   flag,
@@ -11,10 +11,10 @@ import {
   refuse,
   text,
   whole,
-} from '../job/field-checks.js';
-import { maxInputBytes } from './step-inputs.js';
-import { maxItems } from './step-items.js';
-import { nameCheck } from '../job/names/name-rule.js';
+} from '../job/field-checks.ts';
+import { maxInputBytes } from './step-inputs.ts';
+import { maxItems } from './step-items.ts';
+import { nameCheck } from '../job/names/name-rule.ts';
 
 const maxSteps = 1_000;
 const maxConditions = 10;

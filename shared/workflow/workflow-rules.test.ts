@@ -1,11 +1,11 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { workflowRules } from '../../test/kit/workflow-rules.js';
-import type { Edge } from '../grpc/generated/lts/v1/Edge.js';
-import type { Rerun } from '../grpc/generated/lts/v1/Rerun.js';
-import type { Step } from '../grpc/generated/lts/v1/Step.js';
-import type { Workflow } from '../grpc/generated/lts/v1/Workflow.js';
-import { type BegunStep, planSteps } from './plan-steps.js';
+import { workflowRules } from '../../test/kit/workflow-rules.ts';
+import type { Edge } from '../grpc/generated/lts/v1/Edge.ts';
+import type { Rerun } from '../grpc/generated/lts/v1/Rerun.ts';
+import type { Step } from '../grpc/generated/lts/v1/Step.ts';
+import type { Workflow } from '../grpc/generated/lts/v1/Workflow.ts';
+import { type BegunStep, planSteps } from './plan-steps.ts';
 
 interface Case {
   steps: Step[];

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { bench, lastLine, positive } from './run-bench.js';
+import { bench, lastLine, positive } from './run-bench.ts';
 
 test('throughput: every job runs once, and the last line carries the figures', async () => {
   const { code, stdout, stderr } = await bench([

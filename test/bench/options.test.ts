@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { BadArguments } from '../kit/read-arguments.js';
-import { readOptions } from './options.js';
+import { BadArguments } from '../kit/read-arguments.ts';
+import { readOptions } from './options.ts';
 
 test('defaults follow the scenario', () => {
   expect(readOptions(['--scenario', 'throughput'])).toMatchObject({

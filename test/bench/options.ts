@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import type { Work } from './contender.js';
-import { BadArguments, readArguments } from '../kit/read-arguments.js';
+import type { Work } from './contender.ts';
+import { BadArguments, readArguments } from '../kit/read-arguments.ts';
 
 export const usage = `npm run bench -- --scenario NAME [options]
 

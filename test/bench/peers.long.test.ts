@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { packageRoot } from '../../shared/package-root.js';
-import { bench, lastLine, positive } from './run-bench.js';
+import { packageRoot } from '../../shared/package-root.ts';
+import { bench, lastLine, positive } from './run-bench.ts';
 
 test('throughput with --all-peers: each system with the calls in flight with which it is fastest', async () => {
   const inFlight = (text: string): Record<string, string> =>

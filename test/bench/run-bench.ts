@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
-import { npmEnv } from '../harness/deploy/outside-project.js';
+import { npmEnv } from '../harness/deploy/outside-project.ts';
 
 interface Ended {
   code: number | null;

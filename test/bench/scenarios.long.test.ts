@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { bench, lastLine, positive } from './run-bench.js';
+import { bench, lastLine, positive } from './run-bench.ts';
 
 test('groups: a free slot is filled again, with many groups and with one', async () => {
   const { code, stdout, stderr } = await bench([

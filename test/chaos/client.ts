@@ -1,12 +1,12 @@
 import { parseArgs } from 'node:util';
-import { JobClient } from '../../services/job-client/index.js';
-import { createLogger } from '../../shared/log/logger.js';
-import { systemClock } from '../../shared/time/clock.js';
-import { record } from '../checker/history.js';
-import { Admin } from '../harness/cluster/admin.js';
-import { hostMs } from './host-clock.js';
-import { nextJob, type PlannedJob } from './jobs.js';
-import { Random } from './random.js';
+import { JobClient } from '../../services/job-client/index.ts';
+import { createLogger } from '../../shared/log/logger.ts';
+import { systemClock } from '../../shared/time/clock.ts';
+import { record } from '../checker/history.ts';
+import { Admin } from '../harness/cluster/admin.ts';
+import { hostMs } from './host-clock.ts';
+import { nextJob, type PlannedJob } from './jobs.ts';
+import { Random } from './random.ts';
 
 // A client process of the chaos run. It submits jobs until SIGUSR2, and receives results until SIGTERM.
 

@@ -2,9 +2,9 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { startPostgres } from '../kit/postgres.js';
-import { runSql } from '../kit/replica-pair.js';
-import { CommitOrder } from './commit-order.js';
+import { startPostgres } from '../kit/postgres.ts';
+import { runSql } from '../kit/replica-pair.ts';
+import { CommitOrder } from './commit-order.ts';
 
 it('reports a start under an old epoch, but no update of an attempt that began before the observer', async () => {
   const server = await startPostgres({ settings: { wal_level: 'logical' } });

@@ -1,5 +1,5 @@
 import pg from 'pg';
-import { epochOf, record } from '../checker/history.js';
+import { epochOf, record } from '../checker/history.ts';
 
 /** Name of the observer's connection, which faults do not affect. */
 export const observerName = 'chaos-observer';

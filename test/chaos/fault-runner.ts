@@ -1,11 +1,11 @@
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { systemClock } from '../../shared/time/clock.js';
-import { hostMs } from './host-clock.js';
-import { inject } from './inject.js';
-import type { Fault } from './plan.js';
-import type { Topology } from './topology.js';
-import type { WitnessTail } from './witness-tail.js';
+import { systemClock } from '../../shared/time/clock.ts';
+import { hostMs } from './host-clock.ts';
+import { inject } from './inject.ts';
+import type { Fault } from './plan.ts';
+import type { Topology } from './topology.ts';
+import type { WitnessTail } from './witness-tail.ts';
 
 /** A fault that was caused. */
 export interface Happened extends Fault {

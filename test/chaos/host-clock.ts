@@ -1,4 +1,4 @@
-import { systemClock } from '../../shared/time/clock.js';
+import { systemClock } from '../../shared/time/clock.ts';
 
 /**
  * Time of the kernel's monotonic clock in milliseconds. All processes of this host share it and no fault changes it,

@@ -1,13 +1,13 @@
 import pg from 'pg';
-import { JobClient } from '../../services/job-client/index.js';
-import { newId } from '../../shared/ids.js';
-import { record } from '../checker/history.js';
-import { eventually } from '../kit/eventually.js';
-import type { ZooKeeperServer } from '../kit/zookeeper.js';
-import { observerName } from './commit-order.js';
-import type { LinkFault } from './link.js';
-import type { Fault } from './plan.js';
-import type { Topology } from './topology.js';
+import { JobClient } from '../../services/job-client/index.ts';
+import { newId } from '../../shared/ids.ts';
+import { record } from '../checker/history.ts';
+import { eventually } from '../kit/eventually.ts';
+import type { ZooKeeperServer } from '../kit/zookeeper.ts';
+import { observerName } from './commit-order.ts';
+import type { LinkFault } from './link.ts';
+import type { Fault } from './plan.ts';
+import type { Topology } from './topology.ts';
 
 /** Ends a fault, and resolves when the part works again. */
 export type Heal = () => Promise<void> | void;

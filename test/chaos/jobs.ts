@@ -1,6 +1,6 @@
-import type { NewJob } from '../../services/job-client/index.js';
-import { keyedGroupsOf, limitedKeys, orderedKey } from './keys.js';
-import type { Random } from './random.js';
+import type { NewJob } from '../../services/job-client/index.ts';
+import { keyedGroupsOf, limitedKeys, orderedKey } from './keys.ts';
+import type { Random } from './random.ts';
 
 /** A job of the load, and when it is cancelled. */
 export interface PlannedJob {

@@ -1,7 +1,7 @@
-import { JobClient } from '../../services/job-client/index.js';
-import type { Attempt__Output } from '../../shared/grpc/generated/lts/v1/Attempt.js';
-import type { Admin } from '../harness/cluster/admin.js';
-import { eventually } from '../kit/eventually.js';
+import { JobClient } from '../../services/job-client/index.ts';
+import type { Attempt__Output } from '../../shared/grpc/generated/lts/v1/Attempt.ts';
+import type { Admin } from '../harness/cluster/admin.ts';
+import { eventually } from '../kit/eventually.ts';
 
 /** Keys under the limits for each key. */
 export const limitedKeys = ['customer-1', 'customer-2'];

@@ -1,6 +1,6 @@
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import { systemClock } from '../../shared/time/clock.js';
-import { isCaller } from './is-caller.js';
+import { systemClock } from '../../shared/time/clock.ts';
+import { isCaller } from './is-caller.ts';
 
 interface Pair {
   client: Socket;

@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { failRun, readArguments } from '../kit/read-arguments.js';
-import { ChaosRun } from './run.js';
+import { failRun, readArguments } from '../kit/read-arguments.ts';
+import { ChaosRun } from './run.ts';
 
 // `npm run chaos`: puts a real cluster under load, causes a fault every few seconds, then checks the guarantees.
 

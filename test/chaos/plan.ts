@@ -1,4 +1,4 @@
-import { Random } from './random.js';
+import { Random } from './random.ts';
 
 /**
  * Plans the faults of a run and their times. A pure function of the seed and of the parts of the cluster: the same seed

@@ -2,9 +2,9 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { packageRoot } from '../../shared/package-root.js';
-import { eventually } from '../kit/eventually.js';
-import { clocksCanBeSet, WallClock } from '../kit/wall-clock.js';
+import { packageRoot } from '../../shared/package-root.ts';
+import { eventually } from '../kit/eventually.ts';
+import { clocksCanBeSet, WallClock } from '../kit/wall-clock.ts';
 
 export interface ProgramOptions {
   name: string;

@@ -1,7 +1,7 @@
 import Table from 'cli-table3';
-import { readHistory } from '../checker/history.js';
-import type { Happened } from './fault-runner.js';
-import type { RunOptions } from './run.js';
+import { readHistory } from '../checker/history.ts';
+import type { Happened } from './fault-runner.ts';
+import type { RunOptions } from './run.ts';
 
 /** Results of a run. */
 export interface Report {

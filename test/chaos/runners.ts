@@ -1,9 +1,9 @@
 import { openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import { DoNotRetry, RetryLater, type RunnerContext, type Runners } from '../../services/task-tracker/index.js';
-import { systemClock } from '../../shared/time/clock.js';
-import type { Ended, Started } from '../checker/history.js';
-import { hostMs } from './host-clock.js';
+import { DoNotRetry, RetryLater, type RunnerContext, type Runners } from '../../services/task-tracker/index.ts';
+import { systemClock } from '../../shared/time/clock.ts';
+import type { Ended, Started } from '../checker/history.ts';
+import { hostMs } from './host-clock.ts';
 
 /** Runners that record their starts and ends in the witness file of a folder. */
 export function witnessRunners(folder: string): Runners {

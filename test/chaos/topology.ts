@@ -1,16 +1,16 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { Admin } from '../harness/cluster/admin.js';
-import { lastingPort } from '../kit/ports.js';
-import { type Postgres, startPostgres } from '../kit/postgres.js';
-import { SmallDisk } from '../kit/small-disk.js';
-import { ZooKeeperServer } from '../kit/zookeeper.js';
-import { clocksCanBeSet } from '../kit/wall-clock.js';
-import { wallOffsetMs } from './host-clock.js';
-import { limitKeys } from './keys.js';
-import { Link } from './link.js';
-import { crashingWorker, type Targets } from './plan.js';
-import { Program } from './program.js';
+import { Admin } from '../harness/cluster/admin.ts';
+import { lastingPort } from '../kit/ports.ts';
+import { type Postgres, startPostgres } from '../kit/postgres.ts';
+import { SmallDisk } from '../kit/small-disk.ts';
+import { ZooKeeperServer } from '../kit/zookeeper.ts';
+import { clocksCanBeSet } from '../kit/wall-clock.ts';
+import { wallOffsetMs } from './host-clock.ts';
+import { limitKeys } from './keys.ts';
+import { Link } from './link.ts';
+import { crashingWorker, type Targets } from './plan.ts';
+import { Program } from './program.ts';
 
 /** Session time of the trackers in ZooKeeper: six ticks of 500 ms. */
 export const sessionMs = 3_000;

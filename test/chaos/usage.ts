@@ -1,6 +1,6 @@
-import { record } from '../checker/history.js';
-import { hostMs } from './host-clock.js';
-import type { Program } from './program.js';
+import { record } from '../checker/history.ts';
+import { hostMs } from './host-clock.ts';
+import type { Program } from './program.ts';
 
 /** Age from which on a process has its normal size. */
 const warmMs = 15_000;

@@ -1,10 +1,10 @@
 import { spawnSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
-import { createLogger, TaskTracker } from '../../services/task-tracker/index.js';
-import { record } from '../checker/history.js';
-import { hostMs } from './host-clock.js';
-import { blockMs } from './plan.js';
-import { witnessRunners } from './runners.js';
+import { createLogger, TaskTracker } from '../../services/task-tracker/index.ts';
+import { record } from '../checker/history.ts';
+import { hostMs } from './host-clock.ts';
+import { blockMs } from './plan.ts';
+import { witnessRunners } from './runners.ts';
 
 // One worker process of the chaos run: a TaskTracker for each of its groups.
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { checkHistory } from './check-history.js';
-import type { Event } from './history.js';
+import { checkHistory } from './check-history.ts';
+import type { Event } from './history.ts';
 
 const epoch = 2 ** 32;
 const good: Event[] = [

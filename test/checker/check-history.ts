@@ -1,4 +1,4 @@
-import { type Acked, type Event, epochOf, type Stored } from './history.js';
+import { type Acked, type Event, epochOf, type Stored } from './history.ts';
 
 /** A violated guarantee, by its number in docs/reference/guarantees.md. */
 export interface Violation {

@@ -1,5 +1,5 @@
-import { checkHistory } from './check-history.js';
-import { readHistory } from './history.js';
+import { checkHistory } from './check-history.ts';
+import { readHistory } from './history.ts';
 
 /**
  * `node dist/test/checker/main.js FOLDER`: prints every violated guarantee of a recorded history, and exits with 1 if

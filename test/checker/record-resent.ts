@@ -1,4 +1,4 @@
-import { record } from './history.js';
+import { record } from './history.ts';
 
 const mark = '"event":"run.resent"';
 

@@ -1,8 +1,8 @@
 import Database from 'better-sqlite3';
 import { afterAll, expect, it } from 'vitest';
-import { admit, finish, OpenStore } from './store/fixture.js';
-import { SharedPostgres } from './store/postgres/fixture.js';
-import { SqliteFixture } from './store/sqlite/fixture.js';
+import { admit, finish, OpenStore } from './store/fixture.ts';
+import { SharedPostgres } from './store/postgres/fixture.ts';
+import { SqliteFixture } from './store/sqlite/fixture.ts';
 
 // A search ends with the first run of the store, however long its history is.
 

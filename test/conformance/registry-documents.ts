@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import type { LtsError } from '../../shared/errors/lts-error.js';
-import { maxDocumentBytes } from '../../shared/registry/limits.js';
-import type { DocumentValue } from '../../shared/registry/registry.js';
-import { eventually } from '../kit/eventually.js';
-import type { FaultyRegistry } from './registry.js';
+import type { LtsError } from '../../shared/errors/lts-error.ts';
+import { maxDocumentBytes } from '../../shared/registry/limits.ts';
+import type { DocumentValue } from '../../shared/registry/registry.ts';
+import { eventually } from '../kit/eventually.ts';
+import type { FaultyRegistry } from './registry.ts';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const text = (value: DocumentValue | null | undefined): string | undefined =>

@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { silentLogger } from '../../shared/log/logger.js';
-import { ZooKeeperRegistry } from '../../shared/registry/registries/zookeeper/zookeeper-registry.js';
-import type { RegistryState } from '../../shared/registry/registry.js';
-import { eventually } from '../kit/eventually.js';
-import { ZooKeeperServer } from '../kit/zookeeper.js';
-import { memberNamed } from './registry.js';
+import { silentLogger } from '../../shared/log/logger.ts';
+import { ZooKeeperRegistry } from '../../shared/registry/registries/zookeeper/zookeeper-registry.ts';
+import type { RegistryState } from '../../shared/registry/registry.ts';
+import { eventually } from '../kit/eventually.ts';
+import { ZooKeeperServer } from '../kit/zookeeper.ts';
+import { memberNamed } from './registry.ts';
 
 let servers: ZooKeeperServer[] = [];
 

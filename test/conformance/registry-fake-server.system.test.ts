@@ -1,12 +1,12 @@
 import dns from 'node:dns/promises';
 import { syncBuiltinESMExports } from 'node:module';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { silentLogger } from '../../shared/log/logger.js';
-import { ZooKeeperRegistry } from '../../shared/registry/registries/zookeeper/zookeeper-registry.js';
-import type { RegistryState } from '../../shared/registry/registry.js';
-import { eventually } from '../kit/eventually.js';
-import { FakeZooKeeper, type FakeMode } from '../kit/fake-zookeeper.js';
-import { VirtualClock } from '../kit/virtual-clock.js';
+import { silentLogger } from '../../shared/log/logger.ts';
+import { ZooKeeperRegistry } from '../../shared/registry/registries/zookeeper/zookeeper-registry.ts';
+import type { RegistryState } from '../../shared/registry/registry.ts';
+import { eventually } from '../kit/eventually.ts';
+import { FakeZooKeeper, type FakeMode } from '../kit/fake-zookeeper.ts';
+import { VirtualClock } from '../kit/virtual-clock.ts';
 
 /** Session time of these tests, in virtual time. */
 const sessionMs = 1_200;

@@ -1,17 +1,17 @@
 import { ACL, createClient, CreateMode, Id, Permission, type ZooKeeperClient } from 'node-zookeeper-client';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { silentLogger } from '../../shared/log/logger.js';
-import { maxDocumentBytes } from '../../shared/registry/limits.js';
+import { silentLogger } from '../../shared/log/logger.ts';
+import { maxDocumentBytes } from '../../shared/registry/limits.ts';
 import {
   ZooKeeperRegistry,
   type ZooKeeperRegistryOptions,
-} from '../../shared/registry/registries/zookeeper/zookeeper-registry.js';
-import type { Election, Member, Registration, RegistryState } from '../../shared/registry/registry.js';
-import { type Clock, systemClock } from '../../shared/time/clock.js';
-import { eventually } from '../kit/eventually.js';
-import { ZooKeeperServer } from '../kit/zookeeper.js';
-import { memberNamed } from './registry.js';
-import { type ProxiedRegistry, proxiedRegistry } from './registry-on-zookeeper.js';
+} from '../../shared/registry/registries/zookeeper/zookeeper-registry.ts';
+import type { Election, Member, Registration, RegistryState } from '../../shared/registry/registry.ts';
+import { type Clock, systemClock } from '../../shared/time/clock.ts';
+import { eventually } from '../kit/eventually.ts';
+import { ZooKeeperServer } from '../kit/zookeeper.ts';
+import { memberNamed } from './registry.ts';
+import { type ProxiedRegistry, proxiedRegistry } from './registry-on-zookeeper.ts';
 
 /**
  * Session time in tests that wait for its end. How soon silence is detected is tested in virtual time, with the fake
@@ -430,7 +430,7 @@ describe('start', () => {
 
   it('continues in the background on request, and earlier registrations take effect then', async () => {
     const name = cluster();
-    const proxy = await import('../kit/tcp-proxy.js').then(({ TcpProxy }) => TcpProxy.start(server.port));
+    const proxy = await import('../kit/tcp-proxy.ts').then(({ TcpProxy }) => TcpProxy.start(server.port));
     proxy.refuse();
     const registry = new ZooKeeperRegistry({
       connect: proxy.connect,

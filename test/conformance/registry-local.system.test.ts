@@ -1,6 +1,6 @@
-import { LocalRegistry } from '../../shared/registry/registries/local.js';
-import { LocalRegistryHub } from '../../shared/registry/registries/local-hub.js';
-import { registryConformance } from './registry.js';
+import { LocalRegistry } from '../../shared/registry/registries/local.ts';
+import { LocalRegistryHub } from '../../shared/registry/registries/local-hub.ts';
+import { registryConformance } from './registry.ts';
 
 registryConformance('local', async () => {
   const hubs = new Map<string, LocalRegistryHub>();

@@ -1,10 +1,10 @@
 import pg from 'pg';
-import { PostgresTools } from '../../services/job-tracker/store/postgres/postgres-tools.js';
-import { PostgresRegistry } from '../../services/job-tracker/store/postgres/registry/postgres-registry.js';
-import { silentLogger } from '../../shared/log/logger.js';
-import { systemClock } from '../../shared/time/clock.js';
-import { TcpProxy } from '../kit/tcp-proxy.js';
-import type { FaultyRegistry, RegistryFixture } from './registry.js';
+import { PostgresTools } from '../../services/job-tracker/store/postgres/postgres-tools.ts';
+import { PostgresRegistry } from '../../services/job-tracker/store/postgres/registry/postgres-registry.ts';
+import { silentLogger } from '../../shared/log/logger.ts';
+import { systemClock } from '../../shared/time/clock.ts';
+import { TcpProxy } from '../kit/tcp-proxy.ts';
+import type { FaultyRegistry, RegistryFixture } from './registry.ts';
 
 export interface ProxiedPostgresRegistry extends FaultyRegistry {
   proxy: TcpProxy;

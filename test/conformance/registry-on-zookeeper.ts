@@ -1,11 +1,11 @@
-import { silentLogger } from '../../shared/log/logger.js';
+import { silentLogger } from '../../shared/log/logger.ts';
 import {
   ZooKeeperRegistry,
   type ZooKeeperRegistryOptions,
-} from '../../shared/registry/registries/zookeeper/zookeeper-registry.js';
-import { TcpProxy } from '../kit/tcp-proxy.js';
-import { createInSession, expireSession, type StolenSession, sessionIn } from '../kit/zookeeper-session.js';
-import type { FaultyRegistry } from './registry.js';
+} from '../../shared/registry/registries/zookeeper/zookeeper-registry.ts';
+import { TcpProxy } from '../kit/tcp-proxy.ts';
+import { createInSession, expireSession, type StolenSession, sessionIn } from '../kit/zookeeper-session.ts';
+import type { FaultyRegistry } from './registry.ts';
 
 /** A registry on a real ZooKeeper, behind a proxy of its own. */
 export interface ProxiedRegistry extends FaultyRegistry {

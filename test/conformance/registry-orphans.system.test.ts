@@ -1,10 +1,10 @@
 import { createClient, CreateMode, type ZooKeeperClient } from 'node-zookeeper-client';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
-import { type Clock, systemClock } from '../../shared/time/clock.js';
-import { eventually } from '../kit/eventually.js';
-import { ZooKeeperServer } from '../kit/zookeeper.js';
-import { memberNamed } from './registry.js';
-import { type ProxiedRegistry, proxiedRegistry } from './registry-on-zookeeper.js';
+import { type Clock, systemClock } from '../../shared/time/clock.ts';
+import { eventually } from '../kit/eventually.ts';
+import { ZooKeeperServer } from '../kit/zookeeper.ts';
+import { memberNamed } from './registry.ts';
+import { type ProxiedRegistry, proxiedRegistry } from './registry-on-zookeeper.ts';
 
 let server: ZooKeeperServer;
 let client: ZooKeeperClient;

@@ -3,14 +3,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pg from 'pg';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import type { Election } from '../../shared/registry/registry.js';
-import { systemClock } from '../../shared/time/clock.js';
-import { eventually } from '../kit/eventually.js';
-import { startPgBouncer } from '../kit/pgbouncer.js';
-import { type Postgres, startPostgres } from '../kit/postgres.js';
-import { WallClock } from '../kit/wall-clock.js';
-import { type PostgresRegistries, postgresRegistries, type ProxiedPostgresRegistry } from './registry-on-postgres.js';
-import { memberNamed, registryConformance } from './registry.js';
+import type { Election } from '../../shared/registry/registry.ts';
+import { systemClock } from '../../shared/time/clock.ts';
+import { eventually } from '../kit/eventually.ts';
+import { startPgBouncer } from '../kit/pgbouncer.ts';
+import { type Postgres, startPostgres } from '../kit/postgres.ts';
+import { WallClock } from '../kit/wall-clock.ts';
+import { type PostgresRegistries, postgresRegistries, type ProxiedPostgresRegistry } from './registry-on-postgres.ts';
+import { memberNamed, registryConformance } from './registry.ts';
 
 registryConformance('PostgreSQL behind PgBouncer in transaction mode', async () => {
   const server = await startPostgres();

@@ -1,6 +1,6 @@
-import { startPostgres } from '../kit/postgres.js';
-import { postgresRegistries } from './registry-on-postgres.js';
-import { registryConformance } from './registry.js';
+import { startPostgres } from '../kit/postgres.ts';
+import { postgresRegistries } from './registry-on-postgres.ts';
+import { registryConformance } from './registry.ts';
 
 registryConformance('PostgreSQL', async () => {
   const server = await startPostgres();

@@ -9,15 +9,15 @@ import {
   makeAuthority,
   makeCallerCertificate,
   makeServerCertificate,
-} from '../../shared/access/authority.js';
-import { silentLogger } from '../../shared/log/logger.js';
-import { TlsRelay } from '../../shared/registry/registries/zookeeper/tls-relay.js';
-import { ZooKeeperRegistry } from '../../shared/registry/registries/zookeeper/zookeeper-registry.js';
-import type { Member, RegistryState } from '../../shared/registry/registry.js';
-import { eventually } from '../kit/eventually.js';
-import { TcpProxy } from '../kit/tcp-proxy.js';
-import { ZooKeeperServer } from '../kit/zookeeper.js';
-import { memberNamed } from './registry.js';
+} from '../../shared/access/authority.ts';
+import { silentLogger } from '../../shared/log/logger.ts';
+import { TlsRelay } from '../../shared/registry/registries/zookeeper/tls-relay.ts';
+import { ZooKeeperRegistry } from '../../shared/registry/registries/zookeeper/zookeeper-registry.ts';
+import type { Member, RegistryState } from '../../shared/registry/registry.ts';
+import { eventually } from '../kit/eventually.ts';
+import { TcpProxy } from '../kit/tcp-proxy.ts';
+import { ZooKeeperServer } from '../kit/zookeeper.ts';
+import { memberNamed } from './registry.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lts-zookeeper-tls-'));
 const now = Date.now();

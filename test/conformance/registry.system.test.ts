@@ -1,6 +1,6 @@
-import { ZooKeeperServer } from '../kit/zookeeper.js';
-import { registryConformance } from './registry.js';
-import { type ProxiedRegistry, proxiedRegistry } from './registry-on-zookeeper.js';
+import { ZooKeeperServer } from '../kit/zookeeper.ts';
+import { registryConformance } from './registry.ts';
+import { type ProxiedRegistry, proxiedRegistry } from './registry-on-zookeeper.ts';
 
 registryConformance('ZooKeeper', async () => {
   const server = await ZooKeeperServer.start();

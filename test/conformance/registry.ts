@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { isGood, type Member, type Registry, type RegistryState } from '../../shared/registry/registry.js';
-import { eventually } from '../kit/eventually.js';
-import { registryDocumentConformance } from './registry-documents.js';
+import { isGood, type Member, type Registry, type RegistryState } from '../../shared/registry/registry.ts';
+import { eventually } from '../kit/eventually.ts';
+import { registryDocumentConformance } from './registry-documents.ts';
 
 /** A started registry with a session of its own, and faults to play on that session alone. */
 export interface FaultyRegistry {

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { eventually } from '../kit/eventually.js';
-import { alter, cancel, enroll, fire, fireRun, OpenStore, t0 } from './store/fixture.js';
-import { type PostgresFixture, SharedPostgres } from './store/postgres/fixture.js';
+import { eventually } from '../kit/eventually.ts';
+import { alter, cancel, enroll, fire, fireRun, OpenStore, t0 } from './store/fixture.ts';
+import { type PostgresFixture, SharedPostgres } from './store/postgres/fixture.ts';
 
 /** Number of schedules in the group. The tests count rows, whose number does not depend on the load of the machine. */
 const schedules = 3_000;

@@ -1,8 +1,8 @@
-import type { JobResult } from '../../services/job-client/index.js';
-import type { Instance__Output } from '../../shared/grpc/generated/lts/v1/Instance.js';
-import { addUp, type FileCount, type Totals } from './count.js';
-import { poisonAttempts } from './jobs.js';
-import type { TimedResult } from './runners.js';
+import type { JobResult } from '../../services/job-client/index.ts';
+import type { Instance__Output } from '../../shared/grpc/generated/lts/v1/Instance.ts';
+import { addUp, type FileCount, type Totals } from './count.ts';
+import { poisonAttempts } from './jobs.ts';
+import type { TimedResult } from './runners.ts';
 
 /** Results of the demonstration. */
 export interface Seen {

@@ -1,6 +1,6 @@
-import type { NewJob } from '../../services/job-client/index.js';
-import type { CountTask } from './runners.js';
-import { workerGroup } from './suite.js';
+import type { NewJob } from '../../services/job-client/index.ts';
+import type { CountTask } from './runners.ts';
+import { workerGroup } from './suite.ts';
 
 /** The group that the results are owed to. */
 export const resultGroup = 'demo-client';

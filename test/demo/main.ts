@@ -3,20 +3,20 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { credentials } from '@grpc/grpc-js';
 import Table from 'cli-table3';
-import { JobClient, type JobResult } from '../../services/job-client/index.js';
-import { contract } from '../../shared/grpc/contract.js';
-import type { Instance__Output } from '../../shared/grpc/generated/lts/v1/Instance.js';
-import { packageRoot } from '../../shared/package-root.js';
-import { systemClock } from '../../shared/time/clock.js';
-import { withDeadline } from '../../shared/time/deadline.js';
-import { openBoard } from './board.js';
-import { check, type Verdict } from './check.js';
-import { demonstrateCluster } from './cluster/demonstrate.js';
-import { countDirectly, type Totals } from './count.js';
-import { makeJobs, resultGroup } from './jobs.js';
-import { openInbox, runNightly } from './nightly.js';
-import { repositoryFiles } from './repository-files.js';
-import { slotsPerWorker, startSuite, type Suite, workerGroup } from './suite.js';
+import { JobClient, type JobResult } from '../../services/job-client/index.ts';
+import { contract } from '../../shared/grpc/contract.ts';
+import type { Instance__Output } from '../../shared/grpc/generated/lts/v1/Instance.ts';
+import { packageRoot } from '../../shared/package-root.ts';
+import { systemClock } from '../../shared/time/clock.ts';
+import { withDeadline } from '../../shared/time/deadline.ts';
+import { openBoard } from './board.ts';
+import { check, type Verdict } from './check.ts';
+import { demonstrateCluster } from './cluster/demonstrate.ts';
+import { countDirectly, type Totals } from './count.ts';
+import { makeJobs, resultGroup } from './jobs.ts';
+import { openInbox, runNightly } from './nightly.ts';
+import { repositoryFiles } from './repository-files.ts';
+import { slotsPerWorker, startSuite, type Suite, workerGroup } from './suite.ts';
 
 // Runs a real piece of work on all services: a job counts files of the repository by map-reduce, with a part for each. One job
 // is poison, one asks to run later, one is timed, and one of the two workers is killed half way.

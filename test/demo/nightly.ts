@@ -1,10 +1,10 @@
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { JobClient, type NewJob } from '../../services/job-client/index.js';
-import { addUp, countDirectly, type Totals } from './count.js';
-import type { CountTask } from './runners.js';
-import { type Suite, workerGroup } from './suite.js';
+import { JobClient, type NewJob } from '../../services/job-client/index.ts';
+import { addUp, countDirectly, type Totals } from './count.ts';
+import type { CountTask } from './runners.ts';
+import { type Suite, workerGroup } from './suite.ts';
 
 /** A web server that keeps what it is sent. */
 export interface Inbox {

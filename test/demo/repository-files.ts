@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { withSlashes } from '../kit/slashes.js';
+import { withSlashes } from '../kit/slashes.ts';
 
 const notOurs = new Set(['.git', 'node_modules', 'dist', 'data', 'generated']);
 

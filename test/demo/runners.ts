@@ -1,7 +1,7 @@
 import { join } from 'node:path';
-import { systemClock } from '../../shared/time/clock.js';
-import { RetryLater, type RunnerContext, type Runners } from '../../services/task-tracker/index.js';
-import { addUp, countByPieces, type FileCount, type Totals } from './count.js';
+import { systemClock } from '../../shared/time/clock.ts';
+import { RetryLater, type RunnerContext, type Runners } from '../../services/task-tracker/index.ts';
+import { addUp, countByPieces, type FileCount, type Totals } from './count.ts';
 
 /** Payload of the job that counts the repository. */
 export interface CountTask {

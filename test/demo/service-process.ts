@@ -1,8 +1,8 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { packageRoot } from '../../shared/package-root.js';
-import { withDeadline } from '../../shared/time/deadline.js';
+import { packageRoot } from '../../shared/package-root.ts';
+import { withDeadline } from '../../shared/time/deadline.ts';
 
 const startTimeoutMs = 20_000;
 const leaveTimeoutMs = 8_000;

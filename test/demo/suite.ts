@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { ServiceProcess } from './service-process.js';
+import { ServiceProcess } from './service-process.ts';
 
 /** All services without external servers, each in its own process. */
 export interface Suite {

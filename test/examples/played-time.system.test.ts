@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { played } from '../kit/played.js';
+import { played } from '../kit/played.ts';
 
 it('a delayed job runs once, at its time', async () => {
   const effects: string[] = [];

@@ -1,8 +1,8 @@
 // System parts: none.
 import { expect, it, onTestFinished } from 'vitest';
-import { Cluster } from '../harness/cluster/cluster.js';
-import { conclude } from '../harness/cluster/conclude.js';
-import { Load } from '../harness/cluster/load.js';
+import { Cluster } from '../harness/cluster/cluster.ts';
+import { conclude } from '../harness/cluster/conclude.ts';
+import { Load } from '../harness/cluster/load.ts';
 
 it('an accepted job runs once, although its tracker is killed', async () => {
   const cluster = await Cluster.start();

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { compareTimes } from './compare-times.js';
+import { compareTimes } from './compare-times.ts';
 
 const row = (scheduledAt: number, state = 'SUCCEEDED', task = 't') => ({ task, scheduledAt, state });
 const ran = (...times: number[]) => times.map((scheduledAt) => ({ task: 't', scheduledAt }));

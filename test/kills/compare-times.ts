@@ -1,4 +1,4 @@
-import { secondMs } from './scheduled-jobs.js';
+import { secondMs } from './scheduled-jobs.ts';
 
 /** A row of the store: a scheduled time of a task, and its state. */
 export interface TimeRow {

@@ -1,13 +1,13 @@
 import { join } from 'node:path';
-import { JobClient } from '../../services/job-client/index.js';
-import { TaskTracker } from '../../services/task-tracker/index.js';
-import { systemClock } from '../../shared/time/clock.js';
-import type { Admin } from '../harness/cluster/admin.js';
-import { Cluster } from '../harness/cluster/cluster.js';
-import { Random } from '../simulation/random.js';
-import { eventually } from '../kit/eventually.js';
-import { compareTimes, type SeenRun, type TimeRow } from './compare-times.js';
-import { everySecond, secondMs } from './scheduled-jobs.js';
+import { JobClient } from '../../services/job-client/index.ts';
+import { TaskTracker } from '../../services/task-tracker/index.ts';
+import { systemClock } from '../../shared/time/clock.ts';
+import type { Admin } from '../harness/cluster/admin.ts';
+import { Cluster } from '../harness/cluster/cluster.ts';
+import { Random } from '../simulation/random.ts';
+import { eventually } from '../kit/eventually.ts';
+import { compareTimes, type SeenRun, type TimeRow } from './compare-times.ts';
+import { everySecond, secondMs } from './scheduled-jobs.ts';
 
 /** Options of a test. */
 export interface Kills {

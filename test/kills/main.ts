@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util';
-import { BadArguments, failRun, readArguments } from '../kit/read-arguments.js';
-import { killTrackers } from './kill-trackers.js';
+import { BadArguments, failRun, readArguments } from '../kit/read-arguments.ts';
+import { killTrackers } from './kill-trackers.ts';
 
 const usage = `npm run kills -- [--kills N] [--store sqlite|postgres] [--jobs N] [--seed S]
   --kills N      how often a tracker is killed while schedules fire every second (300)

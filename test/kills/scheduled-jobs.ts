@@ -1,4 +1,4 @@
-import type { NewJob } from '../../shared/job/new-job.js';
+import type { NewJob } from '../../shared/job/new-job.ts';
 
 export const secondMs = 1_000;
 

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { lts } from './lts.js';
+import { lts } from './lts.ts';
 
 /** Creates an access folder, with a subfolder and a token for each name and its role. */
 export async function createAccess(access: string, roles: Readonly<Record<string, string>>): Promise<void> {

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
-import { runCommand } from '../../services/cli/run-command.js';
-import type { HostedCommand } from './lts.js';
+import { runCommand } from '../../services/cli/run-command.ts';
+import type { HostedCommand } from './lts.ts';
 
 // The process that lts.ts uses. It runs one command after the other, and ends with its parent.
 

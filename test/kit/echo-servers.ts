@@ -2,9 +2,9 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type sendUnaryData, type ServerUnaryCall, status } from '@grpc/grpc-js';
-import { contract } from '../../shared/grpc/contract.js';
-import { createServer as createGrpcServer, listen } from '../../shared/grpc/listen.js';
-import { addReflection } from '../../shared/grpc/reflection.js';
+import { contract } from '../../shared/grpc/contract.ts';
+import { createServer as createGrpcServer, listen } from '../../shared/grpc/listen.ts';
+import { addReflection } from '../../shared/grpc/reflection.ts';
 
 /** The method of the gRPC server. Its answer has the metadata as JSON; a `task_id` is the name of an error code to fail with. */
 export const echoMethod = 'lts.v1.JobService/CancelJob';

@@ -1,4 +1,4 @@
-import { systemClock } from '../../shared/time/clock.js';
+import { systemClock } from '../../shared/time/clock.ts';
 
 /** Options of a wait. */
 export interface EventuallyOptions {

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { delimiter, dirname } from 'node:path';
-import { packageRoot } from '../../shared/package-root.js';
+import { packageRoot } from '../../shared/package-root.ts';
 
 /** `npx lts` is this checkout. Where grpcurl is not installed, buf makes the call `grpcurl -plaintext -d JSON ADDRESS METHOD`. */
 const preamble = `

@@ -5,24 +5,24 @@ import {
   type ServerWritableStream,
   type UntypedHandleCall,
 } from '@grpc/grpc-js';
-import { LtsError } from '../../shared/errors/lts-error.js';
-import { contract, rawContract } from '../../shared/grpc/contract.js';
-import type { CancelJobRequest__Output } from '../../shared/grpc/generated/lts/v1/CancelJobRequest.js';
-import type { CancelJobResponse } from '../../shared/grpc/generated/lts/v1/CancelJobResponse.js';
-import type { ClusterMap } from '../../shared/grpc/generated/lts/v1/ClusterMap.js';
-import type { Instance } from '../../shared/grpc/generated/lts/v1/Instance.js';
-import type { Job__Output } from '../../shared/grpc/generated/lts/v1/Job.js';
-import type { ListInstancesRequest__Output } from '../../shared/grpc/generated/lts/v1/ListInstancesRequest.js';
-import type { ListInstancesResponse } from '../../shared/grpc/generated/lts/v1/ListInstancesResponse.js';
-import type { SubmitResult } from '../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import type { WatchClusterResponse } from '../../shared/grpc/generated/lts/v1/WatchClusterResponse.js';
-import type { WatchFeedbackRequest__Output } from '../../shared/grpc/generated/lts/v1/WatchFeedbackRequest.js';
-import type { WatchFeedbackResponse } from '../../shared/grpc/generated/lts/v1/WatchFeedbackResponse.js';
-import { createHandlers } from '../../shared/grpc/handlers.js';
-import { decodeJob } from '../../shared/grpc/codecs/job-codec.js';
-import { createServer, listen } from '../../shared/grpc/listen.js';
-import { SubmitStreams } from '../../shared/grpc/submit-streams.js';
-import { silentLogger } from '../../shared/log/logger.js';
+import { LtsError } from '../../shared/errors/lts-error.ts';
+import { contract, rawContract } from '../../shared/grpc/contract.ts';
+import type { CancelJobRequest__Output } from '../../shared/grpc/generated/lts/v1/CancelJobRequest.ts';
+import type { CancelJobResponse } from '../../shared/grpc/generated/lts/v1/CancelJobResponse.ts';
+import type { ClusterMap } from '../../shared/grpc/generated/lts/v1/ClusterMap.ts';
+import type { Instance } from '../../shared/grpc/generated/lts/v1/Instance.ts';
+import type { Job__Output } from '../../shared/grpc/generated/lts/v1/Job.ts';
+import type { ListInstancesRequest__Output } from '../../shared/grpc/generated/lts/v1/ListInstancesRequest.ts';
+import type { ListInstancesResponse } from '../../shared/grpc/generated/lts/v1/ListInstancesResponse.ts';
+import type { SubmitResult } from '../../shared/grpc/generated/lts/v1/SubmitResult.ts';
+import type { WatchClusterResponse } from '../../shared/grpc/generated/lts/v1/WatchClusterResponse.ts';
+import type { WatchFeedbackRequest__Output } from '../../shared/grpc/generated/lts/v1/WatchFeedbackRequest.ts';
+import type { WatchFeedbackResponse } from '../../shared/grpc/generated/lts/v1/WatchFeedbackResponse.ts';
+import { createHandlers } from '../../shared/grpc/handlers.ts';
+import { decodeJob } from '../../shared/grpc/codecs/job-codec.ts';
+import { createServer, listen } from '../../shared/grpc/listen.ts';
+import { SubmitStreams } from '../../shared/grpc/submit-streams.ts';
+import { silentLogger } from '../../shared/log/logger.ts';
 
 /** A receiver of results that is connected to a FakeTrackerForClients. */
 export type FakeReceiver = ServerDuplexStream<WatchFeedbackRequest__Output, WatchFeedbackResponse>;

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
-import type { OsUser } from './own-server.js';
-import { systemPart } from './system-parts.js';
+import type { OsUser } from './own-server.ts';
+import { systemPart } from './system-parts.ts';
 
 /**
  * Limits the size of the files of a process. Undefined removes the limit. SQLite and PostgreSQL get the same errors as

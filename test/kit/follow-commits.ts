@@ -1,5 +1,5 @@
-import { type CommitListener, FollowCommits } from '../../services/job-tracker/core/queue/follow-commits.js';
-import type { OwnedGroups } from '../../services/job-tracker/core/queue/owned-groups.js';
+import { type CommitListener, FollowCommits } from '../../services/job-tracker/core/queue/follow-commits.ts';
+import type { OwnedGroups } from '../../services/job-tracker/core/queue/owned-groups.ts';
 
 /** Makes memory follow the commits of a test. Only the given listeners are called. */
 export function followCommits(groups: OwnedGroups, listeners: Partial<CommitListener> = {}): FollowCommits {

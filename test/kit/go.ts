@@ -1,8 +1,8 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { packageRoot } from '../../shared/package-root.js';
-import { systemPart } from './system-parts.js';
+import { packageRoot } from '../../shared/package-root.ts';
+import { systemPart } from './system-parts.ts';
 
 export const goFolder: string = join(packageRoot, 'clients/go');
 

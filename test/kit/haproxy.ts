@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { accepts } from './nginx.js';
-import { OwnServer, serverFolder } from './own-server.js';
-import { systemPart } from './system-parts.js';
+import { accepts } from './nginx.ts';
+import { OwnServer, serverFolder } from './own-server.ts';
+import { systemPart } from './system-parts.ts';
 
 /** The defaults of Debian's package. */
 const defaults = `defaults

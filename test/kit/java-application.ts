@@ -2,9 +2,9 @@ import { execFile } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { basename, delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
-import { packageRoot } from '../../shared/package-root.js';
-import { filesIn, javaProgram, maven, quickJvm } from '../harness/libraries/jars.js';
-import { systemPart } from './system-parts.js';
+import { packageRoot } from '../../shared/package-root.ts';
+import { filesIn, javaProgram, maven, quickJvm } from '../harness/libraries/jars.ts';
+import { systemPart } from './system-parts.ts';
 
 /**
  * Compiles a Java file into a folder, against libraries that Maven downloads. Returns its command line.

@@ -1,7 +1,7 @@
 import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { packageRoot } from '../../shared/package-root.js';
-import { shellWord } from '../../shared/text/shell-word.js';
+import { packageRoot } from '../../shared/package-root.ts';
+import { shellWord } from '../../shared/text/shell-word.ts';
 
 /** Returns the path of a program that runs the `lts` of this checkout, as a value for LTS_BIN. */
 export function ltsLauncher(): string {

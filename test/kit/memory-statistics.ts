@@ -1,11 +1,11 @@
-import { isChosen } from '../../services/job-tracker/store/group-choice.js';
+import { isChosen } from '../../services/job-tracker/store/group-choice.ts';
 import type {
   CountedRuns,
   CountsFilter,
   SeenRelease,
   StatisticsStore,
   Bucket,
-} from '../../services/job-tracker/store/statistics-store.js';
+} from '../../services/job-tracker/store/statistics-store.ts';
 
 /** The statistics, in memory. */
 export class MemoryStatistics implements StatisticsStore {

@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { dirname, join } from 'node:path';
 import { createConnection } from 'mysql2/promise';
-import { OwnServer, serverFolder } from './own-server.js';
-import { lastingPort } from './ports.js';
-import { systemPart } from './system-parts.js';
+import { OwnServer, serverFolder } from './own-server.ts';
+import { lastingPort } from './ports.ts';
+import { systemPart } from './system-parts.ts';
 
 /** A private MariaDB or MySQL with the empty database `shop`, and the user `root` without a password. */
 export interface Mysql {

@@ -1,7 +1,7 @@
 // Finds the test files that need system parts. Like system-parts.ts, vitest's configuration loads it from the source.
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { howToGet, type PartName, partNames, systemParts } from './system-parts.js';
+import { howToGet, type PartName, partNames, systemParts } from './system-parts.ts';
 
 function checked(names: string[], file: string): PartName[] {
   const unknown = names.find((name) => !Object.hasOwn(systemParts, name));
@@ -22,8 +22,8 @@ export function declaredParts(file: string): PartName[] | undefined {
 export function sourcesOf(root: string, file: string): Map<string, string> {
   const sources = new Map([[join(root, file), readFileSync(join(root, file), 'utf8')]]);
   for (const [path, text] of sources) {
-    for (const [, specifier] of text.matchAll(/^import (?!type )[^;]*?'(\.[^']*)\.js';/gm)) {
-      const imported = join(dirname(path), `${specifier}.ts`);
+    for (const [, specifier = ''] of text.matchAll(/^import (?!type )[^;]*?'(\.[^']*\.ts)';/gm)) {
+      const imported = join(dirname(path), specifier);
       if (!sources.has(imported) && imported.startsWith(join(root, 'test/')) && existsSync(imported))
         sources.set(imported, readFileSync(imported, 'utf8'));
     }

@@ -3,9 +3,9 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { packageRoot } from '../../shared/package-root.js';
-import { filesForOtherSystems } from './needed-system.js';
-import { shortFiles } from './test-levels.js';
+import { packageRoot } from '../../shared/package-root.ts';
+import { filesForOtherSystems } from './needed-system.ts';
+import { shortFiles } from './test-levels.ts';
 
 const files = shortFiles(packageRoot).filter((file) => file !== 'test/kit/needed-system.test.ts');
 

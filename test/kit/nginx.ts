@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
-import { OwnServer, serverFolder } from './own-server.js';
-import { lastingPort } from './ports.js';
-import { systemPart } from './system-parts.js';
+import { OwnServer, serverFolder } from './own-server.ts';
+import { lastingPort } from './ports.ts';
+import { systemPart } from './system-parts.ts';
 
 /** A reverse proxy with its default limit of 1 MB for a call. */
 export interface Nginx {

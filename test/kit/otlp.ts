@@ -6,7 +6,7 @@ import { context, trace } from '@opentelemetry/api';
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-http';
 import { TracerProvider, BatchSpanProcessor, type SpanProcessor } from '@opentelemetry/sdk-trace';
-import { eventually } from './eventually.js';
+import { eventually } from './eventually.ts';
 
 /** A span in the JSON form of OTLP, with its attributes by name. */
 export interface ReceivedSpan {

@@ -1,7 +1,7 @@
 // The database of an application that uses the transactional outbox, through the drivers that the guide shows.
 import Database from 'better-sqlite3';
 import pg from 'pg';
-import { type JobInput, outboxRow, type RelayOptions, type SubmitRowOptions } from '../../services/job-client/index.js';
+import { type JobInput, outboxRow, type RelayOptions, type SubmitRowOptions } from '../../services/job-client/index.ts';
 
 interface Statement {
   sql: string;

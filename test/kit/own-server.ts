@@ -2,8 +2,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { chownSync, closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { systemClock } from '../../shared/time/clock.js';
-import { withDeadline } from '../../shared/time/deadline.js';
+import { systemClock } from '../../shared/time/clock.ts';
+import { withDeadline } from '../../shared/time/deadline.ts';
 
 /** The operating system's user that a server runs as. */
 export interface OsUser {

@@ -1,7 +1,7 @@
 import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import pg from 'pg';
-import { type Postgres, startPostgres } from './postgres.js';
+import { type Postgres, startPostgres } from './postgres.ts';
 
 /** Runs statements as the superuser. */
 export async function administer({ url }: Postgres, ...statements: string[]): Promise<void> {

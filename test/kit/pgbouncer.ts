@@ -1,10 +1,10 @@
 import { chownSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import pg from 'pg';
-import { OwnServer, serverFolder } from './own-server.js';
-import { lastingPort } from './ports.js';
-import { type Postgres, serverUser } from './postgres.js';
-import { systemPart } from './system-parts.js';
+import { OwnServer, serverFolder } from './own-server.ts';
+import { lastingPort } from './ports.ts';
+import { type Postgres, serverUser } from './postgres.ts';
+import { systemPart } from './system-parts.ts';
 
 /** A pooler in transaction mode: a client keeps a session only for one transaction. */
 export interface PgBouncer {

@@ -1,5 +1,5 @@
 import { onTestFinished } from 'vitest';
-import { type TestScheduler, testScheduler, type TestSchedulerOptions } from '../../services/embedded/testing.js';
+import { type TestScheduler, testScheduler, type TestSchedulerOptions } from '../../services/embedded/testing.ts';
 
 /** Starts the scheduler on this thread, with a time that the test moves, and closes it after the test. */
 export async function played(options: TestSchedulerOptions): Promise<TestScheduler> {

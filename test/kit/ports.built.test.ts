@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { lastingPort } from './ports.js';
+import { lastingPort } from './ports.ts';
 
 it('gives a port to no other caller while its server is down', async () => {
   const random = vi.spyOn(Math, 'random');

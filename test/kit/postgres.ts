@@ -1,10 +1,10 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { delimiter, join } from 'node:path';
 import pg from 'pg';
-import { eventually } from './eventually.js';
-import { OwnServer, type OsUser, serverFolder } from './own-server.js';
-import { lastingPort } from './ports.js';
-import { systemPart } from './system-parts.js';
+import { eventually } from './eventually.ts';
+import { OwnServer, type OsUser, serverFolder } from './own-server.ts';
+import { lastingPort } from './ports.ts';
+import { systemPart } from './system-parts.ts';
 
 export interface PostgresOptions {
   /** Where the private folder is made. Default: the system's temporary folder. */

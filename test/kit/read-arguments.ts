@@ -1,4 +1,4 @@
-import { messageOf } from '../../shared/errors/lts-error.js';
+import { messageOf } from '../../shared/errors/lts-error.ts';
 
 /** The arguments are wrong. The message says why, and what is allowed. */
 export class BadArguments extends Error {}

@@ -1,4 +1,4 @@
-import { methodAt } from '../../shared/grpc/contract.js';
+import { methodAt } from '../../shared/grpc/contract.ts';
 
 /** A request as a server gets it, with all defaults. */
 export function received(method: string, request: object): never {

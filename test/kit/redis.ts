@@ -1,7 +1,7 @@
 import { connect } from 'node:net';
-import { OwnServer, serverFolder } from './own-server.js';
-import { lastingPort } from './ports.js';
-import { systemPart } from './system-parts.js';
+import { OwnServer, serverFolder } from './own-server.ts';
+import { lastingPort } from './ports.ts';
+import { systemPart } from './system-parts.ts';
 
 /** A private Redis that appends to its file. */
 export interface Redis {

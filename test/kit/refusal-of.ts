@@ -1,5 +1,5 @@
-import type { LtsError } from '../../shared/errors/lts-error.js';
-import { eventually } from './eventually.js';
+import type { LtsError } from '../../shared/errors/lts-error.ts';
+import { eventually } from './eventually.ts';
 
 /**
  * Returns the error of a call with a short timeout, or undefined if the call succeeds. A call that times out is

@@ -1,7 +1,7 @@
 import pg from 'pg';
-import { eventually } from './eventually.js';
-import { type Postgres, startStandby } from './postgres.js';
-import { TcpProxy } from './tcp-proxy.js';
+import { eventually } from './eventually.ts';
+import { type Postgres, startStandby } from './postgres.ts';
+import { TcpProxy } from './tcp-proxy.ts';
 
 /** Runs statements on a connection of their own. */
 export async function runSql<R extends pg.QueryResultRow>(url: string, text: string): Promise<R[]> {

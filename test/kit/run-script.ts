@@ -1,11 +1,11 @@
 import { expect } from 'vitest';
-import type { Script } from '../../shared/grpc/generated/lts/v1/Script.js';
-import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
-import { type Clock, systemClock } from '../../shared/time/clock.js';
-import { contextOf, type TestContext } from './runner-context.js';
-import { DoNotRetry } from '../../services/task-tracker/run/outcome.js';
-import type { Allowed } from '../../services/task-tracker/built-in/allowed.js';
-import { scriptRunner } from '../../services/task-tracker/built-in/script-runner.js';
+import type { Script } from '../../shared/grpc/generated/lts/v1/Script.ts';
+import type { Job } from '../../shared/grpc/generated/lts/v1/Job.ts';
+import { type Clock, systemClock } from '../../shared/time/clock.ts';
+import { contextOf, type TestContext } from './runner-context.ts';
+import { DoNotRetry } from '../../services/task-tracker/run/outcome.ts';
+import type { Allowed } from '../../services/task-tracker/built-in/allowed.ts';
+import { scriptRunner } from '../../services/task-tracker/built-in/script-runner.ts';
 
 export const nothing: Allowed = { programs: [], folders: [], endings: [], users: [], targets: [] };
 export const shells: Allowed = { ...nothing, programs: ['sh', 'bash', 'node'] };

@@ -1,9 +1,9 @@
-import type { RunnerContext, RunnerJob } from '../../services/task-tracker/index.js';
-import { DecodedJob } from '../../services/task-tracker/run/decoded-job.js';
-import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
-import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
-import { newId } from '../../shared/ids.js';
-import { checkJob } from '../../shared/job/check-job.js';
+import type { RunnerContext, RunnerJob } from '../../services/task-tracker/index.ts';
+import { DecodedJob } from '../../services/task-tracker/run/decoded-job.ts';
+import type { Job } from '../../shared/grpc/generated/lts/v1/Job.ts';
+import { encodeJob } from '../../shared/grpc/codecs/job-codec.ts';
+import { newId } from '../../shared/ids.ts';
+import { checkJob } from '../../shared/job/check-job.ts';
 
 /** The context of one run, whose log lines can be read. */
 export interface TestContext extends RunnerContext {

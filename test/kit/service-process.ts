@@ -1,8 +1,8 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { packageRoot } from '../../shared/package-root.js';
-import { eventually } from './eventually.js';
+import { packageRoot } from '../../shared/package-root.ts';
+import { eventually } from './eventually.ts';
 
 const running = new Set<ServiceProcess>();
 process.on('exit', () => {

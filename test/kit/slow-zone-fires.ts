@@ -1,4 +1,4 @@
-import type { PlainDay, RandomCron } from './random-cron.js';
+import type { PlainDay, RandomCron } from './random-cron.ts';
 
 // Computes the fires in a time zone minute by minute: it reads the local time of every minute from Intl, and finds
 // skipped and repeated minutes by a comparison with their neighbours.

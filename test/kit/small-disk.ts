@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { appendFileSync, mkdtempSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { systemPart } from './system-parts.js';
+import { systemPart } from './system-parts.ts';
 
 const mib = 1024 * 1024;
 

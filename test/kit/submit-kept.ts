@@ -1,9 +1,9 @@
-import type { PlayedScheduler } from '../../services/embedded/test-scheduler.js';
-import type { TestScheduler } from '../../services/embedded/testing.js';
-import type { JobInput } from '../../services/job-client/index.js';
-import type { SubmitResult } from '../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { requireAccepted } from '../../shared/grpc/submit-refusal.js';
-import { checkJob } from '../../shared/job/check-job.js';
+import type { PlayedScheduler } from '../../services/embedded/test-scheduler.ts';
+import type { TestScheduler } from '../../services/embedded/testing.ts';
+import type { JobInput } from '../../services/job-client/index.ts';
+import type { SubmitResult } from '../../shared/grpc/generated/lts/v1/SubmitResult.ts';
+import { requireAccepted } from '../../shared/grpc/submit-refusal.ts';
+import { checkJob } from '../../shared/job/check-job.ts';
 
 /** Submits a job as the relay of an outbox does, so that it is stored with settings which a new job cannot have. */
 export async function submitKept(

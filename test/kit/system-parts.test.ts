@@ -4,10 +4,10 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { packageRoot } from '../../shared/package-root.js';
-import { readModules } from '../rules/modules.js';
-import { neededParts } from './needed-parts.js';
-import { findPart, howToGet, partNames, systemPart, variableOf } from './system-parts.js';
+import { packageRoot } from '../../shared/package-root.ts';
+import { readModules } from '../rules/modules.ts';
+import { neededParts } from './needed-parts.ts';
+import { findPart, howToGet, partNames, systemPart, variableOf } from './system-parts.ts';
 
 function folderWith(files: Record<string, string>): string {
   const folder = mkdtempSync(join(tmpdir(), 'lts-parts-'));
@@ -36,10 +36,10 @@ it('says how to get a part with the tools of the system', () => {
 it('follows imports to the parts of a test file, unless the file declares them', () => {
   const root = folderWith({
     'test/kit.ts': `export const start = () => system${'Part'}('nginx');`,
-    'test/helper.ts': "import {\n  start,\n} from './kit.js';",
-    'test/a.test.ts': "import { x } from './helper.js';",
-    'test/b.test.ts': "import type { X } from './helper.js';",
-    'test/c.test.ts': "// System parts: java.\nimport { x } from './helper.js';",
+    'test/helper.ts': "import {\n  start,\n} from './kit.ts';",
+    'test/a.test.ts': "import { x } from './helper.ts';",
+    'test/b.test.ts': "import type { X } from './helper.ts';",
+    'test/c.test.ts': "// System parts: java.\nimport { x } from './helper.ts';",
   });
   expect(['a', 'b', 'c'].map((name) => neededParts(root, `test/${name}.test.ts`))).toEqual([['nginx'], [], ['java']]);
 });

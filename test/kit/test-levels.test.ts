@@ -1,7 +1,7 @@
 // System parts: none.
 import { expect, it } from 'vitest';
-import { packageRoot } from '../../shared/package-root.js';
-import { ciFiles, filesOf, filterOf, levelOf, longFiles, shortFiles, sliceOf } from './test-levels.js';
+import { packageRoot } from '../../shared/package-root.ts';
+import { ciFiles, filesOf, filterOf, levelOf, longFiles, shortFiles, sliceOf } from './test-levels.ts';
 
 const [short, long] = [shortFiles(packageRoot), longFiles(packageRoot)];
 

@@ -1,8 +1,8 @@
 // The test files of each level, by their path from the root. Vitest's configuration loads this file from the source.
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { neededParts, sourcesOf } from './needed-parts.js';
-import { withSlashes } from './slashes.js';
+import { neededParts, sourcesOf } from './needed-parts.ts';
+import { withSlashes } from './slashes.ts';
 
 /**
  * The level of a test file. Its name ends in `.LEVEL.test.ts`, or only in `.test.ts` for a unit test.

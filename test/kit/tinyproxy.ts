@@ -1,9 +1,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { accepts } from './nginx.js';
-import { OwnServer, serverFolder } from './own-server.js';
-import { lastingPort } from './ports.js';
-import { systemPart } from './system-parts.js';
+import { accepts } from './nginx.ts';
+import { OwnServer, serverFolder } from './own-server.ts';
+import { lastingPort } from './ports.ts';
+import { systemPart } from './system-parts.ts';
 
 /** An outgoing HTTP proxy. */
 export interface Tinyproxy {

@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../../shared/time/clock.js';
+import type { Clock, Timer } from '../../shared/time/clock.ts';
 
 interface Pending {
   at: number;

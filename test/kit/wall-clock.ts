@@ -1,5 +1,5 @@
 import { writeFileSync } from 'node:fs';
-import { findPart, systemPart } from './system-parts.js';
+import { findPart, systemPart } from './system-parts.ts';
 
 /** Whether this machine can set the wall clocks of single processes. */
 export const clocksCanBeSet = findPart('faketime') !== undefined;

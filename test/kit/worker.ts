@@ -6,9 +6,9 @@ import {
   type Runners,
   TaskTracker,
   type TaskTrackerOptions,
-} from '../../services/task-tracker/index.js';
-import { eventually } from './eventually.js';
-import { FakeTrackerForWorkers, type FakeTrackerForWorkersOptions } from './fake-tracker-for-workers.js';
+} from '../../services/task-tracker/index.ts';
+import { eventually } from './eventually.ts';
+import { FakeTrackerForWorkers, type FakeTrackerForWorkersOptions } from './fake-tracker-for-workers.ts';
 
 const trackers: FakeTrackerForWorkers[] = [];
 const workers: TaskTracker[] = [];

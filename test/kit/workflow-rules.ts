@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Edge } from '../../shared/grpc/generated/lts/v1/Edge.js';
-import type { Step } from '../../shared/grpc/generated/lts/v1/Step.js';
-import { packageRoot } from '../../shared/package-root.js';
+import type { Edge } from '../../shared/grpc/generated/lts/v1/Edge.ts';
+import type { Step } from '../../shared/grpc/generated/lts/v1/Step.ts';
+import { packageRoot } from '../../shared/package-root.ts';
 
 /** A row of the table of joins, handlers and disabled steps in docs/reference/workflows.md. */
 export interface WorkflowRule {

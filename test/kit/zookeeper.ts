@@ -3,9 +3,9 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
-import { eventually } from './eventually.js';
-import { lastingPort } from './ports.js';
-import { systemPart } from './system-parts.js';
+import { eventually } from './eventually.ts';
+import { lastingPort } from './ports.ts';
+import { systemPart } from './system-parts.ts';
 
 /** Debian's jar does not name the libraries for TLS, without which the server closes all connections. */
 function classPath(): string {

@@ -1,6 +1,6 @@
 /** A random application with its events, as plain data. It stays valid without any item of a list, and without any flag. */
-import { Random } from '../chaos/random.js';
-import { messagesOf, type PlannedMessage } from './digests.js';
+import { Random } from '../chaos/random.ts';
+import { messagesOf, type PlannedMessage } from './digests.ts';
 
 /** One line of a runner. `flaky` throws once, and `broken` fails until an operator retries. */
 export type Line = 'effect' | 'sleep' | 'postpone' | 'signal' | 'flaky' | 'broken' | 'parts' | 'brokenParts';

@@ -1,8 +1,8 @@
 import pg from 'pg';
-import { type Application, applicationOf, smaller } from './application.js';
-import { differences, violations } from './judge.js';
-import type { Entry } from './ledger.js';
-import { play } from './play.js';
+import { type Application, applicationOf, smaller } from './application.ts';
+import { differences, violations } from './judge.ts';
+import type { Entry } from './ledger.ts';
+import { play } from './play.ts';
 
 export interface Failure {
   violations: string[];

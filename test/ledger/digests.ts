@@ -1,8 +1,8 @@
 /** The messages of an application. `sendOrStart` gives them to a digest for each tenant, which has one effect for each. */
-import { DoNotRetry, durable, type Runner } from '../../services/task-tracker/index.js';
-import { Random } from '../chaos/random.js';
-import type { Host, Stage } from '../harness/played/stage.js';
-import type { Entry, Ledger } from './ledger.js';
+import { DoNotRetry, durable, type Runner } from '../../services/task-tracker/index.ts';
+import { Random } from '../chaos/random.ts';
+import type { Host, Stage } from '../harness/played/stage.ts';
+import type { Entry, Ledger } from './ledger.ts';
 
 export interface PlannedMessage {
   id: string;

@@ -1,5 +1,5 @@
 /** The jobs of an application, and the runners that play their lines. */
-import type { JobInput } from '../../services/job-client/index.js';
+import type { JobInput } from '../../services/job-client/index.ts';
 import {
   type Allocate,
   type AroundHook,
@@ -14,12 +14,12 @@ import {
   type RunnerContext,
   type Runners,
   withHooks,
-} from '../../services/task-tracker/index.js';
-import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
-import type { Step } from '../../shared/grpc/generated/lts/v1/Step.js';
-import { addsParts, type Line, type RootJob, type Work } from './application.js';
-import type { Ledger } from './ledger.js';
-import { type Host, minuteMs } from '../harness/played/stage.js';
+} from '../../services/task-tracker/index.ts';
+import type { Job } from '../../shared/grpc/generated/lts/v1/Job.ts';
+import type { Step } from '../../shared/grpc/generated/lts/v1/Step.ts';
+import { addsParts, type Line, type RootJob, type Work } from './application.ts';
+import type { Ledger } from './ledger.ts';
+import { type Host, minuteMs } from '../harness/played/stage.ts';
 
 /** Indexes of the shards, items and parts of a work. */
 export const indexes: readonly number[] = [0, 1];

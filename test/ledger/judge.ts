@@ -1,8 +1,8 @@
 /** Judges ledgers. Each violation is a rule, a colon and the details. */
-import { type Application, isWait, type RootJob, treeOf, type Work } from './application.js';
-import { messageViolations } from './digests.js';
-import { dependenciesOf, effectsOf } from './jobs.js';
-import type { Entry } from './ledger.js';
+import { type Application, isWait, type RootJob, treeOf, type Work } from './application.ts';
+import { messageViolations } from './digests.ts';
+import { dependenciesOf, effectsOf } from './jobs.ts';
+import type { Entry } from './ledger.ts';
 
 const subjectsOf = (entries: readonly Entry[], wanted: Entry['kind']): string[] =>
   entries.flatMap(({ kind, subject }) => (kind === wanted ? subject : []));

@@ -1,12 +1,12 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { durable, Outcome, type Runner } from '../../services/task-tracker/index.js';
-import { sized } from '../kit/sized.js';
-import { type Application, applicationOf, type RootJob, type Work } from './application.js';
-import { check, checkSeed, shrink } from './check-seed.js';
-import { violations } from './judge.js';
-import { Ledger } from './ledger.js';
-import { play } from './play.js';
-import { minuteMs, Stage } from '../harness/played/stage.js';
+import { durable, Outcome, type Runner } from '../../services/task-tracker/index.ts';
+import { sized } from '../kit/sized.ts';
+import { type Application, applicationOf, type RootJob, type Work } from './application.ts';
+import { check, checkSeed, shrink } from './check-seed.ts';
+import { violations } from './judge.ts';
+import { Ledger } from './ledger.ts';
+import { play } from './play.ts';
+import { minuteMs, Stage } from '../harness/played/stage.ts';
 
 it.each(Array.from({ length: sized(8, 100) }, (_, i) => i + 1))(
   'the application of seed %i does the same work whatever happens',

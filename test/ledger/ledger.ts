@@ -1,4 +1,4 @@
-import { type Host, minuteMs } from '../harness/played/stage.js';
+import { type Host, minuteMs } from '../harness/played/stage.ts';
 
 /**
  * | kind | subject |

@@ -1,9 +1,9 @@
 // `npm run ledger`: plays many seeds, or one application as a failure has printed it.
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
-import { shareSeeds } from '../kit/share-seeds.js';
-import type { Application } from './application.js';
-import { check, checkSeed } from './check-seed.js';
+import { shareSeeds } from '../kit/share-seeds.ts';
+import type { Application } from './application.ts';
+import { check, checkSeed } from './check-seed.ts';
 
 const { values } = parseArgs({
   options: {

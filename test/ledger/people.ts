@@ -1,10 +1,10 @@
-import type { JobClient, JobInput } from '../../services/job-client/index.js';
-import { LtsError } from '../../shared/errors/lts-error.js';
-import { type Action, type Application, type RootJob, treeOf } from './application.js';
-import { rootJobOf } from './jobs.js';
-import type { Ledger } from './ledger.js';
-import { retentionMs } from '../harness/played/played-tracker.js';
-import type { Stage } from '../harness/played/stage.js';
+import type { JobClient, JobInput } from '../../services/job-client/index.ts';
+import { LtsError } from '../../shared/errors/lts-error.ts';
+import { type Action, type Application, type RootJob, treeOf } from './application.ts';
+import { rootJobOf } from './jobs.ts';
+import type { Ledger } from './ledger.ts';
+import { retentionMs } from '../harness/played/played-tracker.ts';
+import type { Stage } from '../harness/played/stage.ts';
 
 /** Reasons for which a call may be refused, because its job is in another state. */
 const refusals: ReadonlySet<string> = new Set(['NOT_CHANGEABLE', 'INSTANCE_NOT_FOUND', 'NOT_FOUND']);

@@ -1,11 +1,11 @@
-import type { Instance__Output } from '../../shared/grpc/generated/lts/v1/Instance.js';
-import type { Application, Disturbance, Planned } from './application.js';
-import { Digests } from './digests.js';
-import { runnersOf } from './jobs.js';
-import { type Entry, Ledger } from './ledger.js';
-import { People } from './people.js';
-import { retentionMs } from '../harness/played/played-tracker.js';
-import { minuteMs, type PlayedWorker, Stage } from '../harness/played/stage.js';
+import type { Instance__Output } from '../../shared/grpc/generated/lts/v1/Instance.ts';
+import type { Application, Disturbance, Planned } from './application.ts';
+import { Digests } from './digests.ts';
+import { runnersOf } from './jobs.ts';
+import { type Entry, Ledger } from './ledger.ts';
+import { People } from './people.ts';
+import { retentionMs } from '../harness/played/played-tracker.ts';
+import { minuteMs, type PlayedWorker, Stage } from '../harness/played/stage.ts';
 
 const workerGroups = ['a', 'a', 'b'];
 /** Minutes without an entry in the ledger after which live runs count as stuck. */

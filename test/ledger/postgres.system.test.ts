@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { type Postgres, startPostgres } from '../kit/postgres.js';
-import { sized } from '../kit/sized.js';
-import { checkSeed } from './check-seed.js';
-import { Fleet } from '../harness/played/fleet.js';
+import { type Postgres, startPostgres } from '../kit/postgres.ts';
+import { sized } from '../kit/sized.ts';
+import { checkSeed } from './check-seed.ts';
+import { Fleet } from '../harness/played/fleet.ts';
 
 let postgres: Postgres;
 beforeAll(async () => void (postgres = await startPostgres()));

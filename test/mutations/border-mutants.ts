@@ -1,4 +1,4 @@
-import type { Mutant } from './mutants.js';
+import type { Mutant } from './mutants.ts';
 
 const access = 'dist/shared/access';
 const edits = 'dist/services/job-tracker/features/schedules/edits';

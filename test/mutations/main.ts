@@ -4,8 +4,8 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import Table from 'cli-table3';
-import { packageRoot } from '../../shared/package-root.js';
-import { type Mutant, mutants } from './mutants.js';
+import { packageRoot } from '../../shared/package-root.ts';
+import { type Mutant, mutants } from './mutants.ts';
 
 // `npm run mutations [-- WORD]`: removes one guard at a time from a copy of the package, and shows that a test fails
 // without it. WORD selects guards by their names.

@@ -1,4 +1,4 @@
-import { borderMutants } from './border-mutants.js';
+import { borderMutants } from './border-mutants.ts';
 
 /** A guard, how it is removed, and the test that must fail without it. */
 export interface Mutant {

@@ -1,4 +1,4 @@
-import { pageNames, readPage } from './pages.js';
+import { pageNames, readPage } from './pages.ts';
 
 /** One fenced block of a page. */
 export interface Block {

@@ -1,11 +1,11 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import protobuf from 'protobufjs';
-import { packageRoot } from '../../shared/package-root.js';
-import { commonFirst, isPublic } from './field-order.js';
-import { generatedPage, inline, slug, table } from './markdown.js';
-import { typesOf } from '../../shared/grpc/contract.js';
-import type { MethodName } from '../../shared/grpc/methods.js';
+import { packageRoot } from '../../shared/package-root.ts';
+import { commonFirst, isPublic } from './field-order.ts';
+import { generatedPage, inline, slug, table } from './markdown.ts';
+import { typesOf } from '../../shared/grpc/contract.ts';
+import type { MethodName } from '../../shared/grpc/methods.ts';
 
 const introduction = `The gRPC services, messages and enums of the package \`lts.v1\`, from [the proto files](../../proto/lts/v1). Its wire format and JSON stay
 compatible within \`v1\`. It calls a run an \`Instance\`. See also [errors](errors.md), [JSON over HTTP](../guides/other-languages.md#json-over-http) and

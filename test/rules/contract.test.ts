@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
-import { packageRoot } from '../../shared/package-root.js';
-import { fieldsWhere } from '../../shared/job/job-fields.js';
-import { contractPage, internalsText } from './contract-page.js';
+import { packageRoot } from '../../shared/package-root.ts';
+import { fieldsWhere } from '../../shared/job/job-fields.ts';
+import { contractPage, internalsText } from './contract-page.ts';
 
 const buf = (args: string[]): string =>
   execFileSync(process.execPath, ['node_modules/@bufbuild/buf/bin/buf', ...args], {

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import protobuf from 'protobufjs';
-import { fieldsWhere, jobFieldNamed } from '../../shared/job/job-fields.js';
-import { packageRoot } from '../../shared/package-root.js';
-import { submissionFields } from '../../shared/job/given-fields.js';
-import { messageOfKind } from '../../shared/catalog/entries.js';
-import { catalogKinds, type NamedKind } from '../../shared/catalog/kinds.js';
+import { fieldsWhere, jobFieldNamed } from '../../shared/job/job-fields.ts';
+import { packageRoot } from '../../shared/package-root.ts';
+import { submissionFields } from '../../shared/job/given-fields.ts';
+import { messageOfKind } from '../../shared/catalog/entries.ts';
+import { catalogKinds, type NamedKind } from '../../shared/catalog/kinds.ts';
 
 /** The JSON schema by which editors check and complete the files of `lts apply`. It follows from the contract. */
 export const schemaFile = 'docs/reference/definitions.schema.json';

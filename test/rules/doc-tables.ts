@@ -1,18 +1,18 @@
 import { status } from '@grpc/grpc-js';
-import { clientSettings } from '../../services/cli/options/client-settings.js';
-import { clientCommands } from '../../services/cli/commands/client-commands.js';
-import { exitCodes } from '../../services/cli/exit-codes.js';
-import { headingOf, type Headings } from '../../services/cli/help/headings.js';
-import { processSettings } from '../../services/cli/options/process-settings.js';
-import { serviceCommands } from '../../services/cli/commands/service/commands.js';
-import { storeCommands } from '../../services/cli/commands/store/commands.js';
-import { describeSettings, type SettingDescription } from '../../shared/config/describe-settings.js';
-import type { AnySettings, SettingFields } from '../../shared/config/settings.js';
-import { reasons } from '../../shared/errors/reasons.js';
-import { events } from '../../shared/log/events.js';
-import { type Family, familiesBySource } from '../../shared/metrics/families.js';
-import { describedElsewhere, slug, table } from './markdown.js';
-import { internalsText } from './contract-page.js';
+import { clientSettings } from '../../services/cli/options/client-settings.ts';
+import { clientCommands } from '../../services/cli/commands/client-commands.ts';
+import { exitCodes } from '../../services/cli/exit-codes.ts';
+import { headingOf, type Headings } from '../../services/cli/help/headings.ts';
+import { processSettings } from '../../services/cli/options/process-settings.ts';
+import { serviceCommands } from '../../services/cli/commands/service/commands.ts';
+import { storeCommands } from '../../services/cli/commands/store/commands.ts';
+import { describeSettings, type SettingDescription } from '../../shared/config/describe-settings.ts';
+import type { AnySettings, SettingFields } from '../../shared/config/settings.ts';
+import { reasons } from '../../shared/errors/reasons.ts';
+import { events } from '../../shared/log/events.ts';
+import { type Family, familiesBySource } from '../../shared/metrics/families.ts';
+import { describedElsewhere, slug, table } from './markdown.ts';
+import { internalsText } from './contract-page.ts';
 
 /** Returns the limits in the description of a value, such as "at least 1s", or ''. */
 function limitOf({ form, isList }: SettingDescription): string {

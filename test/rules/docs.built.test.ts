@@ -1,11 +1,11 @@
 import { execFileSync } from 'node:child_process';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
-import { packageRoot } from '../../shared/package-root.js';
-import { contractPage } from './contract-page.js';
-import { libraryPages } from './library-pages.js';
-import { linksIn } from './markdown.js';
-import { pageNames, readPage } from './pages.js';
+import { packageRoot } from '../../shared/package-root.ts';
+import { contractPage } from './contract-page.ts';
+import { libraryPages } from './library-pages.ts';
+import { linksIn } from './markdown.ts';
+import { pageNames, readPage } from './pages.ts';
 
 it('the reference of the libraries and of the contract equals what the code says; after a change: npm run docs', () => {
   const pages = [contractPage(), ...libraryPages()];

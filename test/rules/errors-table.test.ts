@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { status } from '@grpc/grpc-js';
 import { describe, expect, it } from 'vitest';
-import { reasons } from '../../shared/errors/reasons.js';
-import { packageRoot } from '../../shared/package-root.js';
-import { readModules } from './modules.js';
+import { reasons } from '../../shared/errors/reasons.ts';
+import { packageRoot } from '../../shared/package-root.ts';
+import { readModules } from './modules.ts';
 
 const page = readFileSync(join(packageRoot, 'docs/reference/errors.md'), 'utf8');
 const rows = [...page.matchAll(/^\| `([A-Z_]+)` \| ([A-Z_]+) \| (.+?) \|$/gm)].map(([, reason, code, action]) => ({

@@ -1,9 +1,9 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { packageRoot } from '../../shared/package-root.js';
-import { blocksOf } from './blocks.js';
-import { readPage } from './pages.js';
+import { packageRoot } from '../../shared/package-root.ts';
+import { blocksOf } from './blocks.ts';
+import { readPage } from './pages.ts';
 
 const features = readdirSync(join(packageRoot, 'test/features'));
 

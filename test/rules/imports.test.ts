@@ -1,38 +1,38 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { packageRoot } from '../../shared/package-root.js';
-import { withSlashes } from '../kit/slashes.js';
-import { levelOf } from '../kit/test-levels.js';
+import { packageRoot } from '../../shared/package-root.ts';
+import { withSlashes } from '../kit/slashes.ts';
+import { levelOf } from '../kit/test-levels.ts';
 import { describe, expect, it } from 'vitest';
-import { type Module, parseModule, readModules } from './modules.js';
-import { rules } from './rules.js';
+import { type Module, parseModule, readModules } from './modules.ts';
+import { rules } from './rules.ts';
 
 const modules = readModules();
 
 /** A path and a source that must violate each rule, since a rule that finds nothing would always pass. */
 const violations: Record<string, [path: string, source: string][]> = {
-  'shared imports only shared': [['shared/a.ts', "import { x } from '../services/cli/main.js';"]],
+  'shared imports only shared': [['shared/a.ts', "import { x } from '../services/cli/main.ts';"]],
   'tests of shared import only shared and the test kit': [
-    ['shared/a.test.ts', "import type { x } from '../test/rules/rules.js';"],
+    ['shared/a.test.ts', "import type { x } from '../test/rules/rules.ts';"],
   ],
   'no service imports another service; standalone, embedded, sample, cli and the bridge use only app.ts, config.ts and public doors':
     [
-      ['services/job-client/a.ts', "import { x } from '../job-tracker/app.js';"],
-      ['services/cli/a.ts', "const x = await import('../job-tracker/core/admit/admission.js');"],
-      ['services/cli/handlers/a.ts', "export { x } from '../../job-tracker/queue/queue-store.js';"],
+      ['services/job-client/a.ts', "import { x } from '../job-tracker/app.ts';"],
+      ['services/cli/a.ts', "const x = await import('../job-tracker/core/admit/admission.ts');"],
+      ['services/cli/handlers/a.ts', "export { x } from '../../job-tracker/queue/queue-store.ts';"],
     ],
-  'services do not import tests': [['services/cli/a.ts', "import {\n  x,\n} from '../../test/kit/ports.js';"]],
+  'services do not import tests': [['services/cli/a.ts', "import {\n  x,\n} from '../../test/kit/ports.ts';"]],
   'only app.ts, or the wiring of a thread, names an implementation of a port': [
-    ['services/job-tracker/core/admit/a.ts', "import { x } from '../../store/sqlite/store.js';"],
-    ['services/job-tracker/cluster/a.ts', "import { x } from '../../../shared/registry/registries/local.js';"],
+    ['services/job-tracker/core/admit/a.ts', "import { x } from '../../store/sqlite/store.ts';"],
+    ['services/job-tracker/cluster/a.ts', "import { x } from '../../../shared/registry/registries/local.ts';"],
   ],
   'imports within the JobTracker run one way, from rpc/ down to store/': [
-    ['services/job-tracker/store/a.ts', "import type { x } from '../core/queue/owned-groups.js';"],
-    ['services/job-tracker/core/wire.ts', "import type { x } from '../features/waiting/messages.js';"],
-    ['services/job-tracker/features/waiting/a.ts', "import { x } from '../reruns/backfill.js';"],
-    ['services/job-tracker/core/queue/follow-commits.ts', "import { x } from '../dispatch/reservation.js';"],
-    ['services/job-tracker/core/admit/a.ts', "import type { x } from '../../wire-tracker.js';"],
-    ['services/job-tracker/unlisted/a.ts', "import { x } from '../store/page.js';"],
+    ['services/job-tracker/store/a.ts', "import type { x } from '../core/queue/owned-groups.ts';"],
+    ['services/job-tracker/core/wire.ts', "import type { x } from '../features/waiting/messages.ts';"],
+    ['services/job-tracker/features/waiting/a.ts', "import { x } from '../reruns/backfill.ts';"],
+    ['services/job-tracker/core/queue/follow-commits.ts', "import { x } from '../dispatch/reservation.ts';"],
+    ['services/job-tracker/core/admit/a.ts', "import type { x } from '../../wire-tracker.ts';"],
+    ['services/job-tracker/unlisted/a.ts', "import { x } from '../store/page.ts';"],
   ],
   'each outside package stays in the folder that wraps it': [
     ['services/job-client/a.ts', "import Database from 'better-sqlite3';"],
@@ -53,7 +53,7 @@ const violations: Record<string, [path: string, source: string][]> = {
     ['shared/workflow/a.ts', 'const x = /^timed out/.test(run.message);'],
   ],
   'no default exports': [['services/cli/a.ts', 'export default function x() {}']],
-  'no export *': [['services/cli/a.ts', "export * from './b.js';"]],
+  'no export *': [['services/cli/a.ts', "export * from './b.ts';"]],
   'files of services and shared have at most 600 lines': [['services/cli/a.ts', 'x();\n'.repeat(601)]],
   'no skipped, focused or unwritten tests': [['services/cli/a.test.ts', "it.skip('x', () => undefined);"]],
 };
@@ -98,7 +98,7 @@ describe('the rules of the tree', () => {
   it('ignore comments and texts', () => {
     const module = parseModule(
       'services/cli/a.ts',
-      "// import { x } from '../job-tracker/app.js';\n/* Date.now() */ const x = 'setTimeout';\n",
+      "// import { x } from '../job-tracker/app.ts';\n/* Date.now() */ const x = 'setTimeout';\n",
     );
     expect(rules.flatMap((rule) => rule.broken(module))).toEqual([]);
   });

@@ -1,10 +1,10 @@
 import { basename } from 'node:path';
 import { type Node, SyntaxKind } from 'typescript/ast';
 import { type Checker, type Symbol as TypeSymbol, SymbolFlags } from 'typescript/sync';
-import { packageRoot } from '../../shared/package-root.js';
-import { readLibraries } from '../kit/read-libraries.js';
-import { commonFirst, isOutputOnly, isPublic } from './field-order.js';
-import { describedElsewhere, generatedPage, inline, slug, table } from './markdown.js';
+import { packageRoot } from '../../shared/package-root.ts';
+import { readLibraries } from '../kit/read-libraries.ts';
+import { commonFirst, isOutputOnly, isPublic } from './field-order.ts';
+import { describedElsewhere, generatedPage, inline, slug, table } from './markdown.ts';
 
 const introductions: Record<string, string> = {
   client:

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { events } from '../../shared/log/events.js';
-import { readModules } from './modules.js';
+import { events } from '../../shared/log/events.ts';
+import { readModules } from './modules.ts';
 
 /** All texts in the form of an event, from the code without the list itself and tests. */
 const used = new Set(

@@ -1,5 +1,5 @@
-import type { Module } from './modules.js';
-import type { Rule } from './rules.js';
+import type { Module } from './modules.ts';
+import type { Rule } from './rules.ts';
 
 /** The code that may test a `message`, by what it does with it. */
 const exceptions: Record<string, string[]> = {

@@ -1,7 +1,7 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import { packageRoot } from '../../shared/package-root.js';
-import { withSlashes } from '../kit/slashes.js';
+import { packageRoot } from '../../shared/package-root.ts';
+import { withSlashes } from '../kit/slashes.ts';
 
 /** A TypeScript source for the rules. */
 export interface Module {
@@ -16,7 +16,7 @@ export interface Module {
 
 /** One import or re-export. */
 export interface Import {
-  /** Specifier in the source, such as ../errors/reasons.js, node:fs or pino. */
+  /** Specifier in the source, such as ../errors/reasons.ts, node:fs or pino. */
   specifier: string;
   /** Path from the root, such as shared/errors/reasons.ts. Undefined for packages. */
   path: string | undefined;
@@ -62,12 +62,9 @@ export function parseModule(path: string, source: string): Module {
   return { path, source, code: withoutStrings(uncommented), imports };
 }
 
-/** The source behind the name of a compiled module. */
-function sourceOf(compiled: string): string {
-  // NestJS applications import without an extension.
-  if (compiled.startsWith('test/features/bundlers/nest/')) return `${compiled}.ts`;
-  const source = compiled.replace(/\.js$/, '.ts');
-  return existsSync(join(packageRoot, `${source}x`)) ? `${source}x` : source;
+/** NestJS applications import without an extension. */
+function sourceOf(imported: string): string {
+  return imported.startsWith('test/features/bundlers/nest/') ? `${imported}.ts` : imported;
 }
 
 /** Replaces comments by blanks, and keeps texts in quotes. */

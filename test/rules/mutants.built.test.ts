@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { packageRoot } from '../../shared/package-root.js';
-import { mutants } from '../mutations/mutants.js';
+import { packageRoot } from '../../shared/package-root.ts';
+import { mutants } from '../mutations/mutants.ts';
 
 it('the text of each guard that `npm run mutations` removes occurs exactly once in its file', () => {
   const times = ({ file, from }: (typeof mutants)[number]): number =>

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { packageRoot } from '../../shared/package-root.js';
-import { withSlashes } from '../kit/slashes.js';
+import { packageRoot } from '../../shared/package-root.ts';
+import { withSlashes } from '../kit/slashes.ts';
 
 /** Every page of the documentation, by its path from the root of the repository, in reading order. */
 export const pageNames: readonly string[] = [

@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { packageRoot } from '../../shared/package-root.js';
+import { packageRoot } from '../../shared/package-root.ts';
 
 /** The column, or a parameter that holds it. */
 const policy = String.raw`(?:\w+\.)?(?:[pv]_)?policy\b`;

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { catalogKinds } from '../../shared/catalog/kinds.js';
-import { packageRoot } from '../../shared/package-root.js';
-import { problemKind, problemKinds } from '../../shared/problems/problem-kinds.js';
-import { parseDuration } from '../../shared/time/duration.js';
+import { catalogKinds } from '../../shared/catalog/kinds.ts';
+import { packageRoot } from '../../shared/package-root.ts';
+import { problemKind, problemKinds } from '../../shared/problems/problem-kinds.ts';
+import { parseDuration } from '../../shared/time/duration.ts';
 
 const page = readFileSync(join(packageRoot, 'docs/operations/alerts.md'), 'utf8');
 

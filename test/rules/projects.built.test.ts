@@ -4,9 +4,9 @@ import { readdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
-import { packageRoot } from '../../shared/package-root.js';
-import { withSlashes } from '../kit/slashes.js';
-import { mutants } from '../mutations/mutants.js';
+import { packageRoot } from '../../shared/package-root.ts';
+import { withSlashes } from '../kit/slashes.ts';
+import { mutants } from '../mutations/mutants.ts';
 
 /** Returns the source of a file, which may be a compiled one. */
 const sourceOf = (path: string): string => path.replace(/^dist\/(.*)\.js$/, '$1.ts');

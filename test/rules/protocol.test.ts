@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { packageRoot } from '../../shared/package-root.js';
-import { protocol } from '../../shared/protocol.js';
+import { packageRoot } from '../../shared/package-root.ts';
+import { protocol } from '../../shared/protocol.ts';
 
 // The library for Node.js imports the number.
 it.each([

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { allBlocks } from './blocks.js';
-import { readPage } from './pages.js';
+import { allBlocks } from './blocks.ts';
+import { readPage } from './pages.ts';
 
 it('the recipes for frameworks are the code of the tested applications', () => {
   const recipes = allBlocks.flatMap(({ notRun = '', text }) =>

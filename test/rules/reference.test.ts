@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { schemaFile } from './definitions-schema.js';
-import { commonJobFields } from './field-order.js';
-import { llmsText } from './llms-text.js';
-import { prose } from './markdown.js';
-import { pageNames, readPage } from './pages.js';
+import { schemaFile } from './definitions-schema.ts';
+import { commonJobFields } from './field-order.ts';
+import { llmsText } from './llms-text.ts';
+import { prose } from './markdown.ts';
+import { pageNames, readPage } from './pages.ts';
 
 const libraries = ['client', 'worker', 'job-type', 'testing', 'embedded'];
 const read = (name: string): string => readPage(`docs/reference/${name}.md`);

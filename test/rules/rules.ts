@@ -1,5 +1,5 @@
-import { messageRule } from './message-rule.js';
-import type { Module } from './modules.js';
+import { messageRule } from './message-rule.ts';
+import type { Module } from './modules.ts';
 
 /** A rule of the tree. `broken` returns each place that violates it. */
 export interface Rule {

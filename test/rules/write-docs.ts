@@ -1,12 +1,12 @@
 // `npm run docs`: writes the tables and pages of the documentation that follow from the code.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { packageRoot } from '../../shared/package-root.js';
-import { contractPage } from './contract-page.js';
-import { definitionsSchema, schemaFile } from './definitions-schema.js';
-import { withTables } from './doc-tables.js';
-import { libraryPages } from './library-pages.js';
-import { pageNames } from './pages.js';
+import { packageRoot } from '../../shared/package-root.ts';
+import { contractPage } from './contract-page.ts';
+import { definitionsSchema, schemaFile } from './definitions-schema.ts';
+import { withTables } from './doc-tables.ts';
+import { libraryPages } from './library-pages.ts';
+import { pageNames } from './pages.ts';
 
 for (const name of pageNames) {
   const path = join(packageRoot, name);

@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
-import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
-import { AlertFixture, minute } from './alert-fixture.js';
+import type { Job } from '../../shared/grpc/generated/lts/v1/Job.ts';
+import { AlertFixture, minute } from './alert-fixture.ts';
 
 const day = 1_440 * minute;
 const approval = (text: string, timeout = day): Job => ({ type: 'lts.wait', wait: { approval: true, text, timeout } });

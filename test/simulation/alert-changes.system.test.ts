@@ -1,6 +1,6 @@
 /** Open problems and deadlines while rules, clocks and the number of problems change. */
 import { expect, it } from 'vitest';
-import { AlertFixture, minute } from './alert-fixture.js';
+import { AlertFixture, minute } from './alert-fixture.ts';
 
 const fails = { outcome: 'FAILED' } as const;
 const deadline = { on: ['NOT_SUCCEEDED'], node_groups: ['group-1'], task_id: 'bill', to: ['ops'] };

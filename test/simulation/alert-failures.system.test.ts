@@ -1,11 +1,11 @@
 /** A problem about failures ends when none of them is open, and its last notice says why. */
 import { expect, it } from 'vitest';
-import { dismissFailures } from '../../services/job-tracker/operations/problems/dismiss-failures.js';
-import { rerunMany } from '../../services/job-tracker/features/reruns/rerun-many.js';
-import type { DismissFailuresRequest } from '../../shared/grpc/generated/lts/v1/DismissFailuresRequest.js';
-import { received } from '../kit/received.js';
-import { AlertFixture, minute } from './alert-fixture.js';
-import type { SimTracker } from './sim-tracker.js';
+import { dismissFailures } from '../../services/job-tracker/operations/problems/dismiss-failures.ts';
+import { rerunMany } from '../../services/job-tracker/features/reruns/rerun-many.ts';
+import type { DismissFailuresRequest } from '../../shared/grpc/generated/lts/v1/DismissFailuresRequest.ts';
+import { received } from '../kit/received.ts';
+import { AlertFixture, minute } from './alert-fixture.ts';
+import type { SimTracker } from './sim-tracker.ts';
 
 const group = { node_group: 'group-1' };
 const headline = '20 runs of type mail in group group-1 failed';

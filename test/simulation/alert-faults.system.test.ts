@@ -1,10 +1,10 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { failedStates } from '../../services/job-tracker/core/reads/failure-cause.js';
-import { sized } from '../kit/sized.js';
-import { AlertFixture, minute } from './alert-fixture.js';
-import { Faults } from './faults.js';
-import { Random } from './random.js';
-import { settingsOf } from './settings.js';
+import { failedStates } from '../../services/job-tracker/core/reads/failure-cause.ts';
+import { sized } from '../kit/sized.ts';
+import { AlertFixture, minute } from './alert-fixture.ts';
+import { Faults } from './faults.ts';
+import { Random } from './random.ts';
+import { settingsOf } from './settings.ts';
 
 const failed = '1 run of type mail in group group-1 failed';
 

@@ -1,14 +1,14 @@
-import type { Notice } from '../../services/job-tracker/operations/alerts/channels/notice.js';
-import { isListed, type ShownProblem } from '../../services/job-tracker/operations/problems/overview.js';
-import { checkedEntry } from '../../shared/catalog/entries.js';
-import type { KindName } from '../../shared/catalog/kind.js';
-import { kindNamed } from '../../shared/catalog/kinds.js';
-import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
-import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
-import type { RunPlan, SimJob } from './jobs.js';
-import { type Settings, settingsOf } from './settings.js';
-import type { SimTracker } from './sim-tracker.js';
-import { type TrackerSite, World } from './world.js';
+import type { Notice } from '../../services/job-tracker/operations/alerts/channels/notice.ts';
+import { isListed, type ShownProblem } from '../../services/job-tracker/operations/problems/overview.ts';
+import { checkedEntry } from '../../shared/catalog/entries.ts';
+import type { KindName } from '../../shared/catalog/kind.ts';
+import { kindNamed } from '../../shared/catalog/kinds.ts';
+import { encodeJob } from '../../shared/grpc/codecs/job-codec.ts';
+import type { Job } from '../../shared/grpc/generated/lts/v1/Job.ts';
+import type { RunPlan, SimJob } from './jobs.ts';
+import { type Settings, settingsOf } from './settings.ts';
+import type { SimTracker } from './sim-tracker.ts';
+import { type TrackerSite, World } from './world.ts';
 
 export const minute = 60_000;
 

@@ -1,10 +1,10 @@
 /** The built-in kinds of problems, from their cause to the list, the metric, the notice and its "solved". */
 import { expect, it, vi } from 'vitest';
-import type { ProblemKindName } from '../../shared/problems/problem-kinds.js';
-import { samplesOf } from '../harness/deploy/samples.js';
-import { AlertFixture, minute } from './alert-fixture.js';
-import type { SimTracker } from './sim-tracker.js';
-import type { WorkerSite } from './world.js';
+import type { ProblemKindName } from '../../shared/problems/problem-kinds.ts';
+import { samplesOf } from '../harness/deploy/samples.ts';
+import { AlertFixture, minute } from './alert-fixture.ts';
+import type { SimTracker } from './sim-tracker.ts';
+import type { WorkerSite } from './world.ts';
 
 interface KindCase {
   kind: ProblemKindName;

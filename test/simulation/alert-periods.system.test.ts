@@ -1,10 +1,10 @@
 /** A failed period is told once, and ends only with its own success or a dismissal. */
 import { expect, it, vi } from 'vitest';
-import { dueItems, markOf, nextItems, withTold } from '../../services/job-tracker/operations/alerts/due-items.js';
-import { endsReports } from '../../services/job-tracker/operations/problems/documents.js';
-import { dismissPeriods } from '../../services/job-tracker/operations/problems/period-requests.js';
-import { AlertFixture, minute } from './alert-fixture.js';
-import type { SimTracker } from './sim-tracker.js';
+import { dueItems, markOf, nextItems, withTold } from '../../services/job-tracker/operations/alerts/due-items.ts';
+import { endsReports } from '../../services/job-tracker/operations/problems/documents.ts';
+import { dismissPeriods } from '../../services/job-tracker/operations/problems/period-requests.ts';
+import { AlertFixture, minute } from './alert-fixture.ts';
+import type { SimTracker } from './sim-tracker.ts';
 
 const name = { nodeGroup: 'group-1', taskId: 'bill' };
 const partitionOf = (fixture: AlertFixture): number => fixture.ownerOf(0).parts.groups.partitionOf(name.nodeGroup);

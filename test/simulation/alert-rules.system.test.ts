@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { AlertFixture, minute } from './alert-fixture.js';
+import { AlertFixture, minute } from './alert-fixture.ts';
 
 const fails = { outcome: 'FAILED' } as const;
 const everyMinute = { task_id: 'nightly', cron_expression: '* * * * *' };

@@ -1,8 +1,8 @@
 /** Faults that make no noise by themselves, and notices that would make too much. */
 import { describe, expect, it } from 'vitest';
-import type { ReportGatewayRequest__Output } from '../../shared/grpc/generated/lts/v1/ReportGatewayRequest.js';
-import { AlertFixture, minute } from './alert-fixture.js';
-import type { TrackerSite, WorkerSite } from './world.js';
+import type { ReportGatewayRequest__Output } from '../../shared/grpc/generated/lts/v1/ReportGatewayRequest.ts';
+import { AlertFixture, minute } from './alert-fixture.ts';
+import type { TrackerSite, WorkerSite } from './world.ts';
 
 const start = async (): Promise<AlertFixture> => (await AlertFixture.start()).setUp();
 const workerOf = ({ world }: AlertFixture): WorkerSite =>

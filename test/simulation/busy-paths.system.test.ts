@@ -1,14 +1,14 @@
 /** The paths that only a busy tracker takes. */
 import { afterAll, beforeEach, expect, it, vi } from 'vitest';
-import type { WorkerSession } from '../../services/job-tracker/core/dispatch/worker-session.js';
-import type { FeedbackRow } from '../../services/job-tracker/store/log-and-feedback-rows.js';
-import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
-import type { SubmitResult } from '../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { sized } from '../kit/sized.js';
-import { AlertFixture } from './alert-fixture.js';
-import { Random } from './random.js';
-import { settingsOf } from './settings.js';
-import { World } from './world.js';
+import type { WorkerSession } from '../../services/job-tracker/core/dispatch/worker-session.ts';
+import type { FeedbackRow } from '../../services/job-tracker/store/log-and-feedback-rows.ts';
+import { encodeJob } from '../../shared/grpc/codecs/job-codec.ts';
+import type { SubmitResult } from '../../shared/grpc/generated/lts/v1/SubmitResult.ts';
+import { sized } from '../kit/sized.ts';
+import { AlertFixture } from './alert-fixture.ts';
+import { Random } from './random.ts';
+import { settingsOf } from './settings.ts';
+import { World } from './world.ts';
 
 // The jitter of back-offs shifts the simulated delays, of which a few are longer than an admit waits.
 const { random } = Math;

@@ -1,11 +1,11 @@
 /** Calendars in a cluster of three trackers. The simulation begins on Friday, 15 January 2027, at 08:00 UTC. */
 import { expect, it } from 'vitest';
-import { explainTarget } from '../../services/job-tracker/operations/status/explain/explain-instance.js';
-import { timeOf } from '../../services/job-tracker/store/task-key.js';
-import { AlertFixture, minute } from './alert-fixture.js';
-import { epochMs } from './node-clock.js';
-import { Rights } from '../../shared/access/rights.js';
-import { sized } from '../kit/sized.js';
+import { explainTarget } from '../../services/job-tracker/operations/status/explain/explain-instance.ts';
+import { timeOf } from '../../services/job-tracker/store/task-key.ts';
+import { AlertFixture, minute } from './alert-fixture.ts';
+import { epochMs } from './node-clock.ts';
+import { Rights } from '../../shared/access/rights.ts';
+import { sized } from '../kit/sized.ts';
 
 const every5s = {
   task_id: 'tick',

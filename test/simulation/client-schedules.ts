@@ -1,11 +1,11 @@
-import type { Schedule__Output } from '../../shared/grpc/generated/lts/v1/Schedule.js';
-import { callOwner, type CallDeps } from '../../services/job-client/discover/call-owner.js';
-import { Schedules } from '../../services/job-client/schedules/schedules.js';
-import { LtsError } from '../../shared/errors/lts-error.js';
-import type { Random } from './random.js';
-import { makeSchedule, type SimSchedule } from './make-schedule.js';
-import { taskKey } from './store/rows.js';
-import type { World } from './world.js';
+import type { Schedule__Output } from '../../shared/grpc/generated/lts/v1/Schedule.ts';
+import { callOwner, type CallDeps } from '../../services/job-client/discover/call-owner.ts';
+import { Schedules } from '../../services/job-client/schedules/schedules.ts';
+import { LtsError } from '../../shared/errors/lts-error.ts';
+import type { Random } from './random.ts';
+import { makeSchedule, type SimSchedule } from './make-schedule.ts';
+import { taskKey } from './store/rows.ts';
+import type { World } from './world.ts';
 
 const callMs = 5_000;
 /** Maximum number of tasks with a schedule, over all clients and groups. */

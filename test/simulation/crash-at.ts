@@ -1,6 +1,6 @@
-import type { CommitBatch } from '../../services/job-tracker/store/queue-store.js';
-import type { Outcome, Transition } from '../../services/job-tracker/store/transitions.js';
-import type { World } from './world.js';
+import type { CommitBatch } from '../../services/job-tracker/store/queue-store.ts';
+import type { Outcome, Transition } from '../../services/job-tracker/store/transitions.ts';
+import type { World } from './world.ts';
 
 /** Time after which a killed process starts again. */
 export const startAgainMs = 1_500;

@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import { partIdOf } from '../../shared/workflow/part-id.js';
-import type { Workflow } from '../../shared/grpc/generated/lts/v1/Workflow.js';
-import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
-import type { Sharding } from '../../shared/grpc/generated/lts/v1/Sharding.js';
-import { sized } from '../kit/sized.js';
-import { crashAt, type Point } from './crash-at.js';
-import { settingsOf } from './settings.js';
-import { partCount } from './sim-parts.js';
-import { planOfStep } from './sim-workflows.js';
-import { World } from './world.js';
+import { partIdOf } from '../../shared/workflow/part-id.ts';
+import type { Workflow } from '../../shared/grpc/generated/lts/v1/Workflow.ts';
+import { encodeJob } from '../../shared/grpc/codecs/job-codec.ts';
+import type { Sharding } from '../../shared/grpc/generated/lts/v1/Sharding.ts';
+import { sized } from '../kit/sized.ts';
+import { crashAt, type Point } from './crash-at.ts';
+import { settingsOf } from './settings.ts';
+import { partCount } from './sim-parts.ts';
+import { planOfStep } from './sim-workflows.ts';
+import { World } from './world.ts';
 
 const nodeGroup = 'group-1';
 const workers = 2;

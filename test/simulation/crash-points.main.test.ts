@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
-import { sized } from '../kit/sized.js';
-import { crashAt, type Point, startAgainMs } from './crash-at.js';
-import type { SimSchedule } from './make-schedule.js';
-import { settingsOf } from './settings.js';
-import { World } from './world.js';
+import { encodeJob } from '../../shared/grpc/codecs/job-codec.ts';
+import { sized } from '../kit/sized.ts';
+import { crashAt, type Point, startAgainMs } from './crash-at.ts';
+import type { SimSchedule } from './make-schedule.ts';
+import { settingsOf } from './settings.ts';
+import { World } from './world.ts';
 
 const group = 'group-1';
 const periodMs = 2_000;

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import { callOwner } from '../../services/job-client/discover/call-owner.js';
-import { explainTarget } from '../../services/job-tracker/operations/status/explain/explain-instance.js';
-import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
-import { AlertFixture, minute } from './alert-fixture.js';
-import type { SimJob } from './jobs.js';
-import { firstSeedWithHarmfulJobs, type Settings } from './settings.js';
-import type { SimClient } from './sim-client.js';
-import { partCount } from './sim-parts.js';
-import { simulate } from './simulate.js';
+import { callOwner } from '../../services/job-client/discover/call-owner.ts';
+import { explainTarget } from '../../services/job-tracker/operations/status/explain/explain-instance.ts';
+import type { Job } from '../../shared/grpc/generated/lts/v1/Job.ts';
+import { AlertFixture, minute } from './alert-fixture.ts';
+import type { SimJob } from './jobs.ts';
+import { firstSeedWithHarmfulJobs, type Settings } from './settings.ts';
+import type { SimClient } from './sim-client.ts';
+import { partCount } from './sim-parts.ts';
+import { simulate } from './simulate.ts';
 
 const fewRows = { ready: 2, further: { held: 4, segment: 3, demands: 2, segments: 6 } };
 

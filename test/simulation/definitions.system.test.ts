@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
-import { type CallDeps, callOwner } from '../../services/job-client/discover/call-owner.js';
-import { isTransient } from '../../services/job-client/discover/owner-search.js';
-import { type AppliedDefinitions, applyDefinitions } from '../../services/job-client/schedules/apply.js';
-import type { LtsError } from '../../shared/errors/lts-error.js';
-import { decodeJob } from '../../shared/grpc/codecs/job-codec.js';
-import type { JobInput } from '../../shared/job/new-job.js';
-import { sized } from '../kit/sized.js';
-import { AlertFixture } from './alert-fixture.js';
-import { Random } from './random.js';
-import { settingsOf } from './settings.js';
+import { type CallDeps, callOwner } from '../../services/job-client/discover/call-owner.ts';
+import { isTransient } from '../../services/job-client/discover/owner-search.ts';
+import { type AppliedDefinitions, applyDefinitions } from '../../services/job-client/schedules/apply.ts';
+import type { LtsError } from '../../shared/errors/lts-error.ts';
+import { decodeJob } from '../../shared/grpc/codecs/job-codec.ts';
+import type { JobInput } from '../../shared/job/new-job.ts';
+import { sized } from '../kit/sized.ts';
+import { AlertFixture } from './alert-fixture.ts';
+import { Random } from './random.ts';
+import { settingsOf } from './settings.ts';
 
 const yearly = { cron_expression: '0 0 1 7 *' };
 const job = (group: number, task: string, title: string): JobInput => ({

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { decodeJob } from '../../shared/grpc/codecs/job-codec.js';
-import { sized } from '../kit/sized.js';
-import { AlertFixture, minute } from './alert-fixture.js';
-import { Random } from './random.js';
-import type { WorkerSite } from './world.js';
+import { decodeJob } from '../../shared/grpc/codecs/job-codec.ts';
+import { sized } from '../kit/sized.ts';
+import { AlertFixture, minute } from './alert-fixture.ts';
+import { Random } from './random.ts';
+import type { WorkerSite } from './world.ts';
 
 const handler = { node_group: 'group-1', type: '*', handler_type: 'handle' };
 

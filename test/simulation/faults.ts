@@ -1,7 +1,7 @@
-import type { Random } from './random.js';
-import type { Process } from './scheduler.js';
-import type { Refusal } from './store/faulty-lane.js';
-import type { World } from './world.js';
+import type { Random } from './random.ts';
+import type { Process } from './scheduler.ts';
+import type { Refusal } from './store/faulty-lane.ts';
+import type { World } from './world.ts';
 
 /** Causes faults at times and places that the seed chooses. */
 export class Faults {

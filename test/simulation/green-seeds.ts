@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { simulate } from './simulate.js';
+import { simulate } from './simulate.ts';
 
 /** Number of seeds in each test file. `npm run simulate` plays more. */
 export const perFile = 2;

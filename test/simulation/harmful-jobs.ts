@@ -1,7 +1,7 @@
-import { Random } from './random.js';
-import type { SimWorker } from './sim-worker.js';
-import type { Row } from './store/rows.js';
-import type { World } from './world.js';
+import { Random } from './random.ts';
+import type { SimWorker } from './sim-worker.ts';
+import type { Row } from './store/rows.ts';
+import type { World } from './world.ts';
 
 /** Checks of a blocked worker count steps of its own process, because that may be paused as well. */
 const stepMs = 500;

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { History } from './history.js';
-import { MemoryDatabase } from './store/memory-database.js';
+import { History } from './history.ts';
+import { MemoryDatabase } from './store/memory-database.ts';
 
 const fencesPerEpoch = 2 ** 32;
 const older = { id: 'a', attempt: 1, fence: 7 * fencesPerEpoch + 1 };

@@ -1,16 +1,16 @@
-import { checkHistory, type Violation } from '../checker/check-history.js';
-import { epochOf, type Event } from '../checker/history.js';
-import type { AttemptOutcome } from '../../services/job-tracker/store/instance-state.js';
-import type { CommitBatch } from '../../services/job-tracker/store/queue-store.js';
-import type { Finish, Outcome } from '../../services/job-tracker/store/transitions.js';
-import { isManual } from '../../services/job-tracker/store/task-key.js';
-import { KeyChecks } from './key-checks.js';
-import { LeaseChecks } from './lease-checks.js';
-import { LimitChecks } from './limit-checks.js';
-import { PlacementChecks } from './placements.js';
-import { RefusalChecks } from './refusal-checks.js';
-import { wrongWorkflows } from './sim-workflows.js';
-import type { Tables } from './store/rows.js';
+import { checkHistory, type Violation } from '../checker/check-history.ts';
+import { epochOf, type Event } from '../checker/history.ts';
+import type { AttemptOutcome } from '../../services/job-tracker/store/instance-state.ts';
+import type { CommitBatch } from '../../services/job-tracker/store/queue-store.ts';
+import type { Finish, Outcome } from '../../services/job-tracker/store/transitions.ts';
+import { isManual } from '../../services/job-tracker/store/task-key.ts';
+import { KeyChecks } from './key-checks.ts';
+import { LeaseChecks } from './lease-checks.ts';
+import { LimitChecks } from './limit-checks.ts';
+import { PlacementChecks } from './placements.ts';
+import { RefusalChecks } from './refusal-checks.ts';
+import { wrongWorkflows } from './sim-workflows.ts';
+import type { Tables } from './store/rows.ts';
 
 /** Maximum number of recorded violations in one run. */
 const max = 20;

@@ -1,12 +1,12 @@
-import type { AttemptOutcome } from '../../services/job-tracker/store/instance-state.js';
-import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
-import type { Workflow } from '../../shared/grpc/generated/lts/v1/Workflow.js';
-import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
-import { makeSharding } from './sim-shards.js';
-import { makeWorkflow } from './sim-workflows.js';
-import { makeKeyFields } from './key-checks.js';
-import { makePlacement } from './placements.js';
-import type { Random } from './random.js';
+import type { AttemptOutcome } from '../../services/job-tracker/store/instance-state.ts';
+import type { Job } from '../../shared/grpc/generated/lts/v1/Job.ts';
+import type { Workflow } from '../../shared/grpc/generated/lts/v1/Workflow.ts';
+import { encodeJob } from '../../shared/grpc/codecs/job-codec.ts';
+import { makeSharding } from './sim-shards.ts';
+import { makeWorkflow } from './sim-workflows.ts';
+import { makeKeyFields } from './key-checks.ts';
+import { makePlacement } from './placements.ts';
+import type { Random } from './random.ts';
 
 /** The behaviour of one attempt of a job. */
 export interface RunPlan {

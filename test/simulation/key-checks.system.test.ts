@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { AlertFixture } from './alert-fixture.js';
-import { RateChecks } from './key-checks.js';
+import { AlertFixture } from './alert-fixture.ts';
+import { RateChecks } from './key-checks.ts';
 
 /** Whether the checker objects to two starts of a key with 0.5 a second. Its owner reads the clock between them. */
 function objects(first: number, between: readonly number[], second: number): boolean {

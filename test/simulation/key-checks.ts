@@ -1,10 +1,10 @@
-import { isStuck } from '../../services/job-tracker/core/recover/check-keys.js';
-import { allKeys, heldByKeyUntil, type KeyLimits, mainKeyOf } from '../../services/job-tracker/store/key-store.js';
-import type { Outcome, Transition } from '../../services/job-tracker/store/transitions.js';
-import { Random } from './random.js';
-import { keepsPlace } from './store/changes.js';
-import { keyRow } from './store/keys.js';
-import type { Row, Tables } from './store/rows.js';
+import { isStuck } from '../../services/job-tracker/core/recover/check-keys.ts';
+import { allKeys, heldByKeyUntil, type KeyLimits, mainKeyOf } from '../../services/job-tracker/store/key-store.ts';
+import type { Outcome, Transition } from '../../services/job-tracker/store/transitions.ts';
+import { Random } from './random.ts';
+import { keepsPlace } from './store/changes.ts';
+import { keyRow } from './store/keys.ts';
+import type { Row, Tables } from './store/rows.ts';
 
 export const simKeys: readonly string[] = ['acme', 'small shop', 'c-17'];
 

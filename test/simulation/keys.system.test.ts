@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
-import { runNow } from '../../services/job-tracker/operations/status/run-now.js';
-import { explainTarget } from '../../services/job-tracker/operations/status/explain/explain-instance.js';
-import type { LimitChange } from '../../services/job-tracker/store/group-limits.js';
-import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
-import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
-import { derivedId } from '../../shared/ids.js';
-import { AlertFixture, minute } from './alert-fixture.js';
-import type { Settings } from './settings.js';
-import type { Row } from './store/rows.js';
+import { runNow } from '../../services/job-tracker/operations/status/run-now.ts';
+import { explainTarget } from '../../services/job-tracker/operations/status/explain/explain-instance.ts';
+import type { LimitChange } from '../../services/job-tracker/store/group-limits.ts';
+import { encodeJob } from '../../shared/grpc/codecs/job-codec.ts';
+import type { Job } from '../../shared/grpc/generated/lts/v1/Job.ts';
+import { derivedId } from '../../shared/ids.ts';
+import { AlertFixture, minute } from './alert-fixture.ts';
+import type { Settings } from './settings.ts';
+import type { Row } from './store/rows.ts';
 
 /** Keys, `start_within` and run-now on the played clock. */
 

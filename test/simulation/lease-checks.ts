@@ -1,4 +1,4 @@
-import { leaseMsOf } from '../../services/job-tracker/core/dispatch/polling/poll-incarnation.js';
+import { leaseMsOf } from '../../services/job-tracker/core/dispatch/polling/poll-incarnation.ts';
 
 /** The clocks of the trackers run up to a thousandth too fast. */
 const clockRate = 0.998;

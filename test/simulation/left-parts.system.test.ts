@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
-import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
-import { crashAt } from './crash-at.js';
-import { settingsOf } from './settings.js';
-import { partCount } from './sim-parts.js';
-import type { SimTracker } from './sim-tracker.js';
-import { World } from './world.js';
+import type { Job } from '../../shared/grpc/generated/lts/v1/Job.ts';
+import { encodeJob } from '../../shared/grpc/codecs/job-codec.ts';
+import { crashAt } from './crash-at.ts';
+import { settingsOf } from './settings.ts';
+import { partCount } from './sim-parts.ts';
+import type { SimTracker } from './sim-tracker.ts';
+import { World } from './world.ts';
 
 const nodeGroup = 'group-1';
 const neverStarted = Array.from({ length: 3 }, () => ['CANCELLED', 0]);

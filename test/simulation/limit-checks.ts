@@ -1,9 +1,9 @@
-import type { GroupLimits } from '../../services/job-tracker/store/group-limits.js';
-import type { CommitBatch } from '../../services/job-tracker/store/queue-store.js';
-import type { Outcome } from '../../services/job-tracker/store/transitions.js';
-import { decodeJob } from '../../shared/grpc/codecs/job-codec.js';
-import { partCount } from './sim-parts.js';
-import type { Row, Tables } from './store/rows.js';
+import type { GroupLimits } from '../../services/job-tracker/store/group-limits.ts';
+import type { CommitBatch } from '../../services/job-tracker/store/queue-store.ts';
+import type { Outcome } from '../../services/job-tracker/store/transitions.ts';
+import { decodeJob } from '../../shared/grpc/codecs/job-codec.ts';
+import { partCount } from './sim-parts.ts';
+import type { Row, Tables } from './store/rows.ts';
 
 /** The limits of a group, and the events since they were set. */
 interface Given {

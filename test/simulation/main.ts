@@ -1,8 +1,8 @@
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
-import { failRun, readArguments } from '../kit/read-arguments.js';
-import { shareSeeds } from '../kit/share-seeds.js';
-import { type Run, simulate } from './simulate.js';
+import { failRun, readArguments } from '../kit/read-arguments.ts';
+import { shareSeeds } from '../kit/share-seeds.ts';
+import { type Run, simulate } from './simulate.ts';
 
 const usage = `npm run simulate -- [--seeds N] [--from S] [--processes P] | --seed S [--verbose]
   --seeds N        play N seeds (300)

@@ -1,8 +1,8 @@
-import { decodeJob, encodeJob } from '../../shared/grpc/codecs/job-codec.js';
-import { type RunPlan, withSleeps } from './jobs.js';
-import { makeKeyFields } from './key-checks.js';
-import { makeNeeds } from './placements.js';
-import type { Random } from './random.js';
+import { decodeJob, encodeJob } from '../../shared/grpc/codecs/job-codec.ts';
+import { type RunPlan, withSleeps } from './jobs.ts';
+import { makeKeyFields } from './key-checks.ts';
+import { makeNeeds } from './placements.ts';
+import type { Random } from './random.ts';
 
 /** A schedule of the load, with everything that its client knows. */
 export interface SimSchedule {

@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { GroupLimits } from '../../services/job-tracker/store/group-limits.js';
-import { isGuarded } from '../../services/job-tracker/store/task-key.js';
-import type { SimTracker } from './sim-tracker.js';
-import type { World } from './world.js';
+import type { GroupLimits } from '../../services/job-tracker/store/group-limits.ts';
+import { isGuarded } from '../../services/job-tracker/store/task-key.ts';
+import type { SimTracker } from './sim-tracker.ts';
+import type { World } from './world.ts';
 
 /** Compares the memory of a tracker with the store, for each partition that the tracker owns by the store. */
 export function compareMemory(world: World, tracker: SimTracker): void {

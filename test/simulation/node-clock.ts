@@ -1,5 +1,5 @@
-import type { Clock, Timer } from '../../shared/time/clock.js';
-import type { Process, Scheduler } from './scheduler.js';
+import type { Clock, Timer } from '../../shared/time/clock.ts';
+import type { Process, Scheduler } from './scheduler.ts';
 
 /** The wall time at which every simulation begins. */
 export const epochMs = 1_800_000_000_000;

@@ -1,11 +1,11 @@
-import type { LimitChange } from '../../services/job-tracker/store/group-limits.js';
-import { allKeys, hasLimits, type KeyLimitChange } from '../../services/job-tracker/store/key-store.js';
-import { runNow } from '../../services/job-tracker/operations/status/run-now.js';
-import { signalJob } from '../../services/job-tracker/features/waiting/run-state.js';
-import { simKeys } from './key-checks.js';
-import type { Random } from './random.js';
-import type { SimTracker } from './sim-tracker.js';
-import type { World } from './world.js';
+import type { LimitChange } from '../../services/job-tracker/store/group-limits.ts';
+import { allKeys, hasLimits, type KeyLimitChange } from '../../services/job-tracker/store/key-store.ts';
+import { runNow } from '../../services/job-tracker/operations/status/run-now.ts';
+import { signalJob } from '../../services/job-tracker/features/waiting/run-state.ts';
+import { simKeys } from './key-checks.ts';
+import type { Random } from './random.ts';
+import type { SimTracker } from './sim-tracker.ts';
+import type { World } from './world.ts';
 
 const values = { backlog: [5, 50, 200], maxRunning: [1, 2, 4], startsPerSecond: [0.5, 2, 20] };
 const noneOfKeys: KeyLimitChange = { maxRunning: null, startsPerSecond: null, inOrder: null, isPaused: null };

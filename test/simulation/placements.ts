@@ -1,12 +1,12 @@
-import { mayRun } from '../../services/job-tracker/core/dispatch/choose-worker.js';
-import type { CommitBatch } from '../../services/job-tracker/store/queue-store.js';
-import type { Outcome } from '../../services/job-tracker/store/transitions.js';
-import type { Placement } from '../../shared/grpc/generated/lts/v1/Placement.js';
-import { decodeJob } from '../../shared/grpc/codecs/job-codec.js';
-import { capabilityTags } from '../../shared/job/job-tree.js';
-import { Random } from './random.js';
-import { partCount } from './sim-parts.js';
-import type { Row, Tables } from './store/rows.js';
+import { mayRun } from '../../services/job-tracker/core/dispatch/choose-worker.ts';
+import type { CommitBatch } from '../../services/job-tracker/store/queue-store.ts';
+import type { Outcome } from '../../services/job-tracker/store/transitions.ts';
+import type { Placement } from '../../shared/grpc/generated/lts/v1/Placement.ts';
+import { decodeJob } from '../../shared/grpc/codecs/job-codec.ts';
+import { capabilityTags } from '../../shared/job/job-tree.ts';
+import { Random } from './random.ts';
+import { partCount } from './sim-parts.ts';
+import type { Row, Tables } from './store/rows.ts';
 
 /** Tag of the first worker in each group, which runs all types. */
 const firstTag = 'first';

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import { callOwner } from '../../services/job-client/discover/call-owner.js';
-import { type PollRequest, pollLimits } from '../../services/job-tracker/core/dispatch/polling/polling-workers.js';
-import type { Task__Output as Task } from '../../shared/grpc/generated/lts/v1/Task.js';
-import type { RequestOf, ResponseOf, UnaryName } from '../../shared/grpc/methods.js';
-import { sized } from '../kit/sized.js';
-import { AlertFixture, minute } from './alert-fixture.js';
-import { firstSeedWithPollers } from './settings.js';
-import type { SimClient } from './sim-client.js';
-import { simulate } from './simulate.js';
+import { callOwner } from '../../services/job-client/discover/call-owner.ts';
+import { type PollRequest, pollLimits } from '../../services/job-tracker/core/dispatch/polling/polling-workers.ts';
+import type { Task__Output as Task } from '../../shared/grpc/generated/lts/v1/Task.ts';
+import type { RequestOf, ResponseOf, UnaryName } from '../../shared/grpc/methods.ts';
+import { sized } from '../kit/sized.ts';
+import { AlertFixture, minute } from './alert-fixture.ts';
+import { firstSeedWithPollers } from './settings.ts';
+import type { SimClient } from './sim-client.ts';
+import { simulate } from './simulate.ts';
 
 type Call = <Name extends UnaryName>(name: Name, request: RequestOf<Name>) => Promise<ResponseOf<Name>>;
 

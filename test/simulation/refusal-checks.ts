@@ -1,5 +1,5 @@
-import type { CommitBatch } from '../../services/job-tracker/store/queue-store.js';
-import type { Outcome } from '../../services/job-tracker/store/transitions.js';
+import type { CommitBatch } from '../../services/job-tracker/store/queue-store.ts';
+import type { Outcome } from '../../services/job-tracker/store/transitions.ts';
 
 /** Checks that no job is stored, before or afterwards, all of whose submissions were REJECTED without may_be_stored. */
 export class RefusalChecks {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { sized } from '../kit/sized.js';
-import { simulate } from './simulate.js';
+import { sized } from '../kit/sized.ts';
+import { simulate } from './simulate.ts';
 
 describe('a seed', () => {
   it.each(sized([3], [3, 9]))('%i has the same trace each time, with or without output', async (seed) => {

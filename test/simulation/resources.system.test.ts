@@ -1,10 +1,10 @@
 /** Resources on the played clock. The first worker offers cpu=2,gpu=1, the second cpu=1.5. */
 import { describe, expect, it } from 'vitest';
-import { explainTarget } from '../../services/job-tracker/operations/status/explain/explain-instance.js';
-import type { Job } from '../../shared/grpc/generated/lts/v1/Job.js';
-import { AlertFixture, minute } from './alert-fixture.js';
-import type { Settings } from './settings.js';
-import type { Row } from './store/rows.js';
+import { explainTarget } from '../../services/job-tracker/operations/status/explain/explain-instance.ts';
+import type { Job } from '../../shared/grpc/generated/lts/v1/Job.ts';
+import { AlertFixture, minute } from './alert-fixture.ts';
+import type { Settings } from './settings.ts';
+import type { Row } from './store/rows.ts';
 
 const smallMs = 10_000;
 const needing = (resources: Record<string, string>, more: Job = {}): Job => ({ placement: { resources }, ...more });

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { callOwner } from '../../services/job-client/discover/call-owner.js';
-import type { Sharding } from '../../shared/grpc/generated/lts/v1/Sharding.js';
-import { AlertFixture } from './alert-fixture.js';
-import type { SimClient } from './sim-client.js';
-import type { WorkerSite } from './world.js';
+import { callOwner } from '../../services/job-client/discover/call-owner.ts';
+import type { Sharding } from '../../shared/grpc/generated/lts/v1/Sharding.ts';
+import { AlertFixture } from './alert-fixture.ts';
+import type { SimClient } from './sim-client.ts';
+import type { WorkerSite } from './world.ts';
 
 /** Starts two workers and restarts the first, so that the owner knows both of its processes for the grace time. */
 async function restartOne(): Promise<AlertFixture> {

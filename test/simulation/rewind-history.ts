@@ -1,8 +1,8 @@
-import type { CommitBatch } from '../../services/job-tracker/store/queue-store.js';
-import type { Outcome } from '../../services/job-tracker/store/transitions.js';
-import { decodeJob } from '../../shared/grpc/codecs/job-codec.js';
-import { History } from './history.js';
-import type { Tables } from './store/rows.js';
+import type { CommitBatch } from '../../services/job-tracker/store/queue-store.ts';
+import type { Outcome } from '../../services/job-tracker/store/transitions.ts';
+import { decodeJob } from '../../shared/grpc/codecs/job-codec.ts';
+import { History } from './history.ts';
+import type { Tables } from './store/rows.ts';
 
 /**
  * The promises that outlast a rewind of the store. Answers, cancels and numbers of attempts do not, so this history knows

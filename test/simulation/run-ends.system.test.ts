@@ -1,9 +1,9 @@
 import { expect, it, vi } from 'vitest';
-import { getInstance } from '../../services/job-tracker/core/reads/find-instance.js';
-import { encodeJob } from '../../shared/grpc/codecs/job-codec.js';
-import type { Instance } from '../../shared/grpc/generated/lts/v1/Instance.js';
-import { AlertFixture } from './alert-fixture.js';
-import { MemoryStatus } from './store/memory-status.js';
+import { getInstance } from '../../services/job-tracker/core/reads/find-instance.ts';
+import { encodeJob } from '../../shared/grpc/codecs/job-codec.ts';
+import type { Instance } from '../../shared/grpc/generated/lts/v1/Instance.ts';
+import { AlertFixture } from './alert-fixture.ts';
+import { MemoryStatus } from './store/memory-status.ts';
 
 const node_group = 'group-1';
 const request = {

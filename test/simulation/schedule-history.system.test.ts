@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import type { Fire, PassedTime } from '../../services/job-tracker/store/schedule-store.js';
-import type { Outcome, Transition } from '../../services/job-tracker/store/transitions.js';
-import { runKey } from '../../services/job-tracker/store/task-key.js';
-import { Random } from './random.js';
-import { ScheduleHistory } from './schedule-history.js';
-import { makeSchedule, type SimSchedule } from './make-schedule.js';
-import { type StoredSchedule, Tables } from './store/rows.js';
+import type { Fire, PassedTime } from '../../services/job-tracker/store/schedule-store.ts';
+import type { Outcome, Transition } from '../../services/job-tracker/store/transitions.ts';
+import { runKey } from '../../services/job-tracker/store/task-key.ts';
+import { Random } from './random.ts';
+import { ScheduleHistory } from './schedule-history.ts';
+import { makeSchedule, type SimSchedule } from './make-schedule.ts';
+import { type StoredSchedule, Tables } from './store/rows.ts';
 
 const minute = 60_000;
 const hour = 60 * minute;

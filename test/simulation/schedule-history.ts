@@ -5,12 +5,12 @@ import {
   type Fire,
   heldUntil,
   type PassedTime,
-} from '../../services/job-tracker/store/schedule-store.js';
-import type { Cancel, Outcome, Transition } from '../../services/job-tracker/store/transitions.js';
-import { isManual, isGuarded, isRunKey } from '../../services/job-tracker/store/task-key.js';
-import type { Process } from './scheduler.js';
-import type { SimSchedule } from './make-schedule.js';
-import { type Row, type StoredSchedule, type Tables, taskKey } from './store/rows.js';
+} from '../../services/job-tracker/store/schedule-store.ts';
+import type { Cancel, Outcome, Transition } from '../../services/job-tracker/store/transitions.ts';
+import { isManual, isGuarded, isRunKey } from '../../services/job-tracker/store/task-key.ts';
+import type { Process } from './scheduler.ts';
+import type { SimSchedule } from './make-schedule.ts';
+import { type Row, type StoredSchedule, type Tables, taskKey } from './store/rows.ts';
 
 /** A live schedule after all commits so far. */
 interface Track {

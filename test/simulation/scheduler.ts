@@ -1,6 +1,6 @@
 import { nextTick } from 'node:process';
-import type { Random } from './random.js';
-import { TraceHash } from './trace-hash.js';
+import type { Random } from './random.ts';
+import { TraceHash } from './trace-hash.ts';
 
 /** An event in the future. It does not happen if it is cancelled or its process is dead by then. */
 interface Event {

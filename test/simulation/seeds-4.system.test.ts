@@ -1,3 +1,3 @@
-import { greenSeeds } from './green-seeds.js';
+import { greenSeeds } from './green-seeds.ts';
 
 greenSeeds(3);

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { decodeJob } from '../../shared/grpc/codecs/job-codec.js';
-import { sized } from '../kit/sized.js';
-import { makeSchedule, type SimSchedule } from './make-schedule.js';
-import { settingsOf } from './settings.js';
-import { World } from './world.js';
+import { decodeJob } from '../../shared/grpc/codecs/job-codec.ts';
+import { sized } from '../kit/sized.ts';
+import { makeSchedule, type SimSchedule } from './make-schedule.ts';
+import { settingsOf } from './settings.ts';
+import { World } from './world.ts';
 
 const hourMs = 3_600_000;
 

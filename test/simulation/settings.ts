@@ -1,5 +1,5 @@
-import type { TestSizes } from '../../services/job-tracker/core/queue/owned-groups.js';
-import { Random } from './random.js';
+import type { TestSizes } from '../../services/job-tracker/core/queue/owned-groups.ts';
+import { Random } from './random.ts';
 
 /** The settings of a run, chosen by the seed. Times are milliseconds of virtual time. */
 export interface Settings {

@@ -1,14 +1,14 @@
-import { isTransient, type OwnerCalls } from '../../services/task-tracker/parts/owner-calls.js';
-import type { StepNews } from '../../services/task-tracker/parts/step-news.js';
-import { fromGrpcError } from '../../shared/errors/grpc-status.js';
-import type { LtsError } from '../../shared/errors/lts-error.js';
-import { decodeJob } from '../../shared/grpc/codecs/job-codec.js';
-import type { SubmitJobsResponse__Output } from '../../shared/grpc/generated/lts/v1/SubmitJobsResponse.js';
-import type { UnaryName } from '../../shared/grpc/methods.js';
-import { unaryMethod } from './network/methods.js';
-import type { NodeClock } from './node-clock.js';
-import type { Process } from './scheduler.js';
-import type { World } from './world.js';
+import { isTransient, type OwnerCalls } from '../../services/task-tracker/parts/owner-calls.ts';
+import type { StepNews } from '../../services/task-tracker/parts/step-news.ts';
+import { fromGrpcError } from '../../shared/errors/grpc-status.ts';
+import type { LtsError } from '../../shared/errors/lts-error.ts';
+import { decodeJob } from '../../shared/grpc/codecs/job-codec.ts';
+import type { SubmitJobsResponse__Output } from '../../shared/grpc/generated/lts/v1/SubmitJobsResponse.ts';
+import type { UnaryName } from '../../shared/grpc/methods.ts';
+import { unaryMethod } from './network/methods.ts';
+import type { NodeClock } from './node-clock.ts';
+import type { Process } from './scheduler.ts';
+import type { World } from './world.ts';
 
 const callMs = 2_000;
 const pauseMs = 300;

@@ -1,6 +1,6 @@
-import { LtsError } from '../../shared/errors/lts-error.js';
-import type { LogEvent } from '../../shared/log/events.js';
-import type { LogFields, Logger } from '../../shared/log/logger.js';
+import { LtsError } from '../../shared/errors/lts-error.ts';
+import type { LogEvent } from '../../shared/log/events.ts';
+import type { LogFields, Logger } from '../../shared/log/logger.ts';
 
 /** Writes log lines to the trace. `onError` gets errors that no fault explains. */
 export function simLogger(write: (line: string) => void, onError: (line: string) => void): Logger {

@@ -1,8 +1,8 @@
-import { RunParts } from '../../services/task-tracker/parts/run-parts.js';
-import type { TaskFacts } from '../../services/task-tracker/run/run.js';
-import type { Job__Output } from '../../shared/grpc/generated/lts/v1/Job.js';
-import { Random } from './random.js';
-import { ownerCalls, type Surroundings } from './sim-calls.js';
+import { RunParts } from '../../services/task-tracker/parts/run-parts.ts';
+import type { TaskFacts } from '../../services/task-tracker/run/run.ts';
+import type { Job__Output } from '../../shared/grpc/generated/lts/v1/Job.ts';
+import { Random } from './random.ts';
+import { ownerCalls, type Surroundings } from './sim-calls.ts';
 
 /** How many parts the run of a job adds. Follows from its id, so that each attempt adds the same ones. */
 export function partCount(id: string): number {

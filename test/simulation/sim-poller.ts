@@ -1,12 +1,12 @@
-import { type CallDeps, callOwner, pollOwner } from '../../services/job-client/discover/call-owner.js';
-import { toLtsError } from '../../shared/errors/lts-error.js';
-import { mayRepeat } from '../../shared/errors/reasons.js';
-import type { Task__Output } from '../../shared/grpc/generated/lts/v1/Task.js';
-import type { ResponseOf } from '../../shared/grpc/methods.js';
-import { messageOf, type RunPlan } from './jobs.js';
-import type { Random } from './random.js';
-import { planOfStep } from './sim-workflows.js';
-import type { World } from './world.js';
+import { type CallDeps, callOwner, pollOwner } from '../../services/job-client/discover/call-owner.ts';
+import { toLtsError } from '../../shared/errors/lts-error.ts';
+import { mayRepeat } from '../../shared/errors/reasons.ts';
+import type { Task__Output } from '../../shared/grpc/generated/lts/v1/Task.ts';
+import type { ResponseOf } from '../../shared/grpc/methods.ts';
+import { messageOf, type RunPlan } from './jobs.ts';
+import type { Random } from './random.ts';
+import { planOfStep } from './sim-workflows.ts';
+import type { World } from './world.ts';
 
 const callMs = 3_000;
 const quick: RunPlan = { durationMs: 5, outcome: 'SUCCESS', retryInMs: 0, stubborn: false };

@@ -1,11 +1,11 @@
-import type { TrackerClients } from '../../services/job-client/discover/tracker-clients.js';
-import { ResultReceiver } from '../../services/job-client/results/result-receiver.js';
-import { MasterLease, type Mastership } from '../../shared/master/master-lease.js';
-import { methods } from './network/methods.js';
-import { NodeClock, type WallClock } from './node-clock.js';
-import { Process } from './scheduler.js';
-import { SimRouter } from './sim-router.js';
-import type { World } from './world.js';
+import type { TrackerClients } from '../../services/job-client/discover/tracker-clients.ts';
+import { ResultReceiver } from '../../services/job-client/results/result-receiver.ts';
+import { MasterLease, type Mastership } from '../../shared/master/master-lease.ts';
+import { methods } from './network/methods.ts';
+import { NodeClock, type WallClock } from './node-clock.ts';
+import { Process } from './scheduler.ts';
+import { SimRouter } from './sim-router.ts';
+import type { World } from './world.ts';
 
 /** A receiver of results, over its restarts. */
 export interface ReceiverPlace {

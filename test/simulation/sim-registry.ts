@@ -1,6 +1,6 @@
-import { LtsError } from '../../shared/errors/lts-error.js';
-import { LocalRegistry } from '../../shared/registry/registries/local.js';
-import type { LocalRegistryHub } from '../../shared/registry/registries/local-hub.js';
+import { LtsError } from '../../shared/errors/lts-error.ts';
+import { LocalRegistry } from '../../shared/registry/registries/local.ts';
+import type { LocalRegistryHub } from '../../shared/registry/registries/local-hub.ts';
 import type {
   DocumentValue,
   Election,
@@ -12,8 +12,8 @@ import type {
   RegistryDocument,
   RegistryState,
   Subscription,
-} from '../../shared/registry/registry.js';
-import { type Process, Queue, type Scheduler } from './scheduler.js';
+} from '../../shared/registry/registry.ts';
+import { type Process, Queue, type Scheduler } from './scheduler.ts';
 
 /** Time after which the registry ends the session of a silent client. */
 export const sessionMs = 10_000;

@@ -1,11 +1,11 @@
-import { decodeAssignment } from '../../services/job-tracker/cluster/assignment-codec.js';
-import { ClusterView } from '../../services/job-tracker/cluster/cluster-view.js';
-import type { Router } from '../../services/job-client/discover/router.js';
-import { Routes } from '../../shared/discovery/routes.js';
-import type { ClusterMap__Output } from '../../shared/grpc/generated/lts/v1/ClusterMap.js';
-import type { LocalRegistryHub } from '../../shared/registry/registries/local-hub.js';
-import type { Subscription } from '../../shared/registry/registry.js';
-import { type Process, Queue, type Scheduler } from './scheduler.js';
+import { decodeAssignment } from '../../services/job-tracker/cluster/assignment-codec.ts';
+import { ClusterView } from '../../services/job-tracker/cluster/cluster-view.ts';
+import type { Router } from '../../services/job-client/discover/router.ts';
+import { Routes } from '../../shared/discovery/routes.ts';
+import type { ClusterMap__Output } from '../../shared/grpc/generated/lts/v1/ClusterMap.ts';
+import type { LocalRegistryHub } from '../../shared/registry/registries/local-hub.ts';
+import type { Subscription } from '../../shared/registry/registry.ts';
+import { type Process, Queue, type Scheduler } from './scheduler.ts';
 
 /** Finds the owners for a client or worker by a map of the cluster that arrives with a delay. */
 export class SimRouter implements Router {

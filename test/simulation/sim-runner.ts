@@ -1,20 +1,20 @@
-import { EndedBatchWriter } from '../../services/task-tracker/report/ended-batch.js';
-import type { AbortReason, ToMain, ToStream } from '../../services/task-tracker/session/messages.js';
-import { readTasks } from '../../services/task-tracker/session/task-batch.js';
-import { TaskClaims } from '../../services/task-tracker/session/task-claims.js';
-import { decodeJob } from '../../shared/grpc/codecs/job-codec.js';
-import type { TaskFacts } from '../../services/task-tracker/run/run.js';
-import type { NodeClock } from './node-clock.js';
-import { messageOf, type RunPlan } from './jobs.js';
-import type { Job__Output } from '../../shared/grpc/generated/lts/v1/Job.js';
-import { StepNews } from '../../services/task-tracker/parts/step-news.js';
-import { endWait } from '../../services/task-tracker/run/end-wait.js';
-import { Outcome } from '../../services/task-tracker/run/outcome.js';
-import { runSharded } from './sim-shards.js';
-import { planOfStep, runSimulated } from './sim-workflows.js';
-import { partCount, runParts } from './sim-parts.js';
-import type { Process, Scheduled } from './scheduler.js';
-import type { World } from './world.js';
+import { EndedBatchWriter } from '../../services/task-tracker/report/ended-batch.ts';
+import type { AbortReason, ToMain, ToStream } from '../../services/task-tracker/session/messages.ts';
+import { readTasks } from '../../services/task-tracker/session/task-batch.ts';
+import { TaskClaims } from '../../services/task-tracker/session/task-claims.ts';
+import { decodeJob } from '../../shared/grpc/codecs/job-codec.ts';
+import type { TaskFacts } from '../../services/task-tracker/run/run.ts';
+import type { NodeClock } from './node-clock.ts';
+import { messageOf, type RunPlan } from './jobs.ts';
+import type { Job__Output } from '../../shared/grpc/generated/lts/v1/Job.ts';
+import { StepNews } from '../../services/task-tracker/parts/step-news.ts';
+import { endWait } from '../../services/task-tracker/run/end-wait.ts';
+import { Outcome } from '../../services/task-tracker/run/outcome.ts';
+import { runSharded } from './sim-shards.ts';
+import { planOfStep, runSimulated } from './sim-workflows.ts';
+import { partCount, runParts } from './sim-parts.ts';
+import type { Process, Scheduled } from './scheduler.ts';
+import type { World } from './world.ts';
 
 interface Run {
   facts: TaskFacts;

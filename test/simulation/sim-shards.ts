@@ -1,10 +1,10 @@
-import { RunParts } from '../../services/task-tracker/parts/run-parts.js';
-import { type ShardedContext, runShards } from '../../services/task-tracker/shards/run-shards.js';
-import type { TaskFacts } from '../../services/task-tracker/run/run.js';
-import type { Job__Output } from '../../shared/grpc/generated/lts/v1/Job.js';
-import type { Sharding } from '../../shared/grpc/generated/lts/v1/Sharding.js';
-import { Random } from './random.js';
-import { ownerCalls, type Surroundings } from './sim-calls.js';
+import { RunParts } from '../../services/task-tracker/parts/run-parts.ts';
+import { type ShardedContext, runShards } from '../../services/task-tracker/shards/run-shards.ts';
+import type { TaskFacts } from '../../services/task-tracker/run/run.ts';
+import type { Job__Output } from '../../shared/grpc/generated/lts/v1/Job.ts';
+import type { Sharding } from '../../shared/grpc/generated/lts/v1/Sharding.ts';
+import { Random } from './random.ts';
+import { ownerCalls, type Surroundings } from './sim-calls.ts';
 
 /** Returns the shards of a job, or undefined for most jobs. They follow only from the id. */
 export function makeSharding(id: string, hasNodes: boolean): Sharding | undefined {

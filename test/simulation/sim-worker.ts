@@ -1,18 +1,18 @@
-import type { LineStore } from '../../services/task-tracker/report/line-store.js';
-import type { ResultStore } from '../../services/task-tracker/report/result-store.js';
-import { leave } from '../../services/task-tracker/session/leave.js';
-import type { ToMain, ToStream } from '../../services/task-tracker/session/messages.js';
-import type { WorkCall } from '../../services/task-tracker/session/work-call.js';
-import { WorkerNode } from '../../services/task-tracker/session/worker-node.js';
-import type { TaskResult } from '../../shared/grpc/generated/lts/v1/TaskResult.js';
-import type { Mastership } from '../../shared/master/master-lease.js';
-import { methods } from './network/methods.js';
-import { NodeClock, type WallClock } from './node-clock.js';
-import { offerOf, tagsOf } from './placements.js';
-import { Process, Queue } from './scheduler.js';
-import { SimRouter } from './sim-router.js';
-import { SimRunner } from './sim-runner.js';
-import type { World } from './world.js';
+import type { LineStore } from '../../services/task-tracker/report/line-store.ts';
+import type { ResultStore } from '../../services/task-tracker/report/result-store.ts';
+import { leave } from '../../services/task-tracker/session/leave.ts';
+import type { ToMain, ToStream } from '../../services/task-tracker/session/messages.ts';
+import type { WorkCall } from '../../services/task-tracker/session/work-call.ts';
+import { WorkerNode } from '../../services/task-tracker/session/worker-node.ts';
+import type { TaskResult } from '../../shared/grpc/generated/lts/v1/TaskResult.ts';
+import type { Mastership } from '../../shared/master/master-lease.ts';
+import { methods } from './network/methods.ts';
+import { NodeClock, type WallClock } from './node-clock.ts';
+import { offerOf, tagsOf } from './placements.ts';
+import { Process, Queue } from './scheduler.ts';
+import { SimRouter } from './sim-router.ts';
+import { SimRunner } from './sim-runner.ts';
+import type { World } from './world.ts';
 
 /** Data on the disk of a worker, which stays when its process dies. */
 export class WorkerDisk {

@@ -1,17 +1,17 @@
-import { RunParts } from '../../services/task-tracker/parts/run-parts.js';
-import type { TaskFacts } from '../../services/task-tracker/run/run.js';
-import { runWorkflow, type WorkflowContext } from '../../services/task-tracker/workflow/run-workflow.js';
-import type { Job__Output } from '../../shared/grpc/generated/lts/v1/Job.js';
-import type { Step } from '../../shared/grpc/generated/lts/v1/Step.js';
-import type { Workflow } from '../../shared/grpc/generated/lts/v1/Workflow.js';
-import { decodeJob } from '../../shared/grpc/codecs/job-codec.js';
-import { type BegunStep, planSteps } from '../../shared/workflow/plan-steps.js';
-import { proxiedStep } from '../../shared/workflow/step-elsewhere.js';
-import { withItemSteps } from '../../shared/workflow/step-items.js';
-import type { RunPlan } from './jobs.js';
-import { Random } from './random.js';
-import { ownerCalls, type Surroundings } from './sim-calls.js';
-import type { Tables } from './store/rows.js';
+import { RunParts } from '../../services/task-tracker/parts/run-parts.ts';
+import type { TaskFacts } from '../../services/task-tracker/run/run.ts';
+import { runWorkflow, type WorkflowContext } from '../../services/task-tracker/workflow/run-workflow.ts';
+import type { Job__Output } from '../../shared/grpc/generated/lts/v1/Job.ts';
+import type { Step } from '../../shared/grpc/generated/lts/v1/Step.ts';
+import type { Workflow } from '../../shared/grpc/generated/lts/v1/Workflow.ts';
+import { decodeJob } from '../../shared/grpc/codecs/job-codec.ts';
+import { type BegunStep, planSteps } from '../../shared/workflow/plan-steps.ts';
+import { proxiedStep } from '../../shared/workflow/step-elsewhere.ts';
+import { withItemSteps } from '../../shared/workflow/step-items.ts';
+import type { RunPlan } from './jobs.ts';
+import { Random } from './random.ts';
+import { ownerCalls, type Surroundings } from './sim-calls.ts';
+import type { Tables } from './store/rows.ts';
 
 const ends = ['EDGE_WHEN_UNSPECIFIED', 'EDGE_WHEN_SUCCESS', 'EDGE_WHEN_FAILURE', 'EDGE_WHEN_ALWAYS'] as const;
 

@@ -1,16 +1,16 @@
-import { heldUntil } from '../../services/job-tracker/store/schedule-store.js';
-import type { Violation } from '../checker/check-history.js';
-import { Faults } from './faults.js';
-import { HarmfulJobs } from './harmful-jobs.js';
-import { compareMemory, leftovers } from './memory-checks.js';
-import { Operators } from './operators.js';
-import { settingsOf } from './settings.js';
-import { startPollers } from './sim-poller.js';
-import { sessionMs } from './sim-registry.js';
-import { startStoreFaults } from './store-faults.js';
-import { World } from './world.js';
-import { startWrongTrackers } from './wrong-trackers.js';
-import { demandOf } from '../../services/job-tracker/store/demand.js';
+import { heldUntil } from '../../services/job-tracker/store/schedule-store.ts';
+import type { Violation } from '../checker/check-history.ts';
+import { Faults } from './faults.ts';
+import { HarmfulJobs } from './harmful-jobs.ts';
+import { compareMemory, leftovers } from './memory-checks.ts';
+import { Operators } from './operators.ts';
+import { settingsOf } from './settings.ts';
+import { startPollers } from './sim-poller.ts';
+import { sessionMs } from './sim-registry.ts';
+import { startStoreFaults } from './store-faults.ts';
+import { World } from './world.ts';
+import { startWrongTrackers } from './wrong-trackers.ts';
+import { demandOf } from '../../services/job-tracker/store/demand.ts';
 
 /** Result of a seed. */
 export interface Run {

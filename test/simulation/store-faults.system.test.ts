@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { sized } from '../kit/sized.js';
-import { AlertFixture, minute } from './alert-fixture.js';
-import { firstSeedWith } from './settings.js';
-import { sessionMs } from './sim-registry.js';
-import type { SimTracker } from './sim-tracker.js';
-import { simulate } from './simulate.js';
-import { cutOffStore, lagReplica } from './store-faults.js';
+import { sized } from '../kit/sized.ts';
+import { AlertFixture, minute } from './alert-fixture.ts';
+import { firstSeedWith } from './settings.ts';
+import { sessionMs } from './sim-registry.ts';
+import type { SimTracker } from './sim-tracker.ts';
+import { simulate } from './simulate.ts';
+import { cutOffStore, lagReplica } from './store-faults.ts';
 
 const holders = ({ world }: AlertFixture): string[] => world.db.tables.owners.map(({ nodeId }) => nodeId);
 const leaderOf = (cluster: AlertFixture): string | undefined => cluster.ownerOf(0).parts.view.assignment?.leader.nodeId;

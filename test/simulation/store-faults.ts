@@ -1,6 +1,6 @@
 import { deserialize, serialize } from 'node:v8';
-import type { SimTracker } from './sim-tracker.js';
-import type { World } from './world.js';
+import type { SimTracker } from './sim-tracker.ts';
+import type { World } from './world.ts';
 
 /** Stops the replication of the store now. The returned function promotes the replica, once. */
 export function lagReplica(world: World): (how: 'direct' | 'pooled') => void {

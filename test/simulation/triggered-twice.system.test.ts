@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { decodeJob, encodeJob } from '../../shared/grpc/codecs/job-codec.js';
-import { AlertFixture } from './alert-fixture.js';
-import { makeSchedule } from './make-schedule.js';
-import { settingsOf } from './settings.js';
-import { World } from './world.js';
+import { decodeJob, encodeJob } from '../../shared/grpc/codecs/job-codec.ts';
+import { AlertFixture } from './alert-fixture.ts';
+import { makeSchedule } from './make-schedule.ts';
+import { settingsOf } from './settings.ts';
+import { World } from './world.ts';
 
 it('a run by hand that is requested twice at once is one run, and does not block the schedule for ever', async () => {
   const world = new World({ ...settingsOf(2), partitions: 1, groups: 1, workersPerGroup: 1, loadUntilMs: 0 });

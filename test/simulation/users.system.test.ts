@@ -1,15 +1,15 @@
 import { decodeJwt } from 'jose';
 import { beforeEach, expect, it } from 'vitest';
-import type { Requester } from '../../shared/access/passed-caller.js';
-import { toLtsError } from '../../shared/errors/lts-error.js';
-import { silentLogger } from '../../shared/log/logger.js';
-import { LoginKeys } from '../../services/job-tracker/access/users/login-keys.js';
-import { PasswordCheck } from '../../services/job-tracker/access/users/password-check.js';
-import { Passwords } from '../../services/job-tracker/access/users/passwords.js';
-import { UserAccounts } from '../../services/job-tracker/access/users/user-accounts.js';
-import { Sessions } from '../../services/job-tracker/access/users/sessions.js';
-import { VirtualClock } from '../kit/virtual-clock.js';
-import { MemoryUsers, userStoreOf } from './store/memory-users.js';
+import type { Requester } from '../../shared/access/passed-caller.ts';
+import { toLtsError } from '../../shared/errors/lts-error.ts';
+import { silentLogger } from '../../shared/log/logger.ts';
+import { LoginKeys } from '../../services/job-tracker/access/users/login-keys.ts';
+import { PasswordCheck } from '../../services/job-tracker/access/users/password-check.ts';
+import { Passwords } from '../../services/job-tracker/access/users/passwords.ts';
+import { UserAccounts } from '../../services/job-tracker/access/users/user-accounts.ts';
+import { Sessions } from '../../services/job-tracker/access/users/sessions.ts';
+import { VirtualClock } from '../kit/virtual-clock.ts';
+import { MemoryUsers, userStoreOf } from './store/memory-users.ts';
 
 const hour = 3_600_000;
 const password = 'correct horse';

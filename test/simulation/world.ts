@@ -1,24 +1,24 @@
-import type { SendNotice } from '../../services/job-tracker/operations/alerts/channels/notice.js';
-import type { DrainedNode } from '../../services/job-tracker/cluster/drained-nodes.js';
-import { idGenerator } from '../../shared/ids.js';
-import type { Logger } from '../../shared/log/logger.js';
-import { LocalRegistryHub } from '../../shared/registry/registries/local-hub.js';
-import { History } from './history.js';
-import type { SimJob } from './jobs.js';
-import { Network } from './network/network.js';
-import { WallClock } from './node-clock.js';
-import { Random } from './random.js';
-import { RewindHistory } from './rewind-history.js';
-import { type Process, Scheduler } from './scheduler.js';
-import { endOfAttempt, ScheduleHistory } from './schedule-history.js';
-import type { SimSchedule } from './make-schedule.js';
-import type { Settings } from './settings.js';
-import { SimClient } from './sim-client.js';
-import { simLogger } from './sim-logger.js';
-import { type GroupMember, type ReceiverPlace, SimReceiver } from './sim-receiver.js';
-import { SimTracker } from './sim-tracker.js';
-import { SimWorker, WorkerDisk, type WorkerPlace } from './sim-worker.js';
-import { MemoryDatabase } from './store/memory-database.js';
+import type { SendNotice } from '../../services/job-tracker/operations/alerts/channels/notice.ts';
+import type { DrainedNode } from '../../services/job-tracker/cluster/drained-nodes.ts';
+import { idGenerator } from '../../shared/ids.ts';
+import type { Logger } from '../../shared/log/logger.ts';
+import { LocalRegistryHub } from '../../shared/registry/registries/local-hub.ts';
+import { History } from './history.ts';
+import type { SimJob } from './jobs.ts';
+import { Network } from './network/network.ts';
+import { WallClock } from './node-clock.ts';
+import { Random } from './random.ts';
+import { RewindHistory } from './rewind-history.ts';
+import { type Process, Scheduler } from './scheduler.ts';
+import { endOfAttempt, ScheduleHistory } from './schedule-history.ts';
+import type { SimSchedule } from './make-schedule.ts';
+import type { Settings } from './settings.ts';
+import { SimClient } from './sim-client.ts';
+import { simLogger } from './sim-logger.ts';
+import { type GroupMember, type ReceiverPlace, SimReceiver } from './sim-receiver.ts';
+import { SimTracker } from './sim-tracker.ts';
+import { SimWorker, WorkerDisk, type WorkerPlace } from './sim-worker.ts';
+import { MemoryDatabase } from './store/memory-database.ts';
 
 /** A tracker over its restarts. */
 export interface TrackerSite {

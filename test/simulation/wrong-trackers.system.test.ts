@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { clusterStatus } from '../../services/job-tracker/operations/status/cluster-status.js';
-import { sized } from '../kit/sized.js';
-import { AlertFixture, minute } from './alert-fixture.js';
-import { firstSeedWithWrongTrackers } from './settings.js';
-import type { SimTracker } from './sim-tracker.js';
-import { simulate } from './simulate.js';
-import { cutOffStore } from './store-faults.js';
-import { adoptOwnStore, copyOfStore, mistypedAddress, startWrongTracker } from './wrong-trackers.js';
+import { clusterStatus } from '../../services/job-tracker/operations/status/cluster-status.ts';
+import { sized } from '../kit/sized.ts';
+import { AlertFixture, minute } from './alert-fixture.ts';
+import { firstSeedWithWrongTrackers } from './settings.ts';
+import type { SimTracker } from './sim-tracker.ts';
+import { simulate } from './simulate.ts';
+import { cutOffStore } from './store-faults.ts';
+import { adoptOwnStore, copyOfStore, mistypedAddress, startWrongTracker } from './wrong-trackers.ts';
 
 const holders = ({ world }: AlertFixture): string[] => world.db.tables.owners.map(({ nodeId }) => nodeId);
 const epochs = ({ world }: AlertFixture): number[] => world.db.tables.owners.map(({ epoch }) => epoch);

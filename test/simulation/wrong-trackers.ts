@@ -1,11 +1,11 @@
 import { deserialize, serialize } from 'node:v8';
-import { WallClock } from './node-clock.js';
-import { type Mistakes, SimTracker } from './sim-tracker.js';
-import { MemoryDatabase } from './store/memory-database.js';
-import type { World } from './world.js';
-import { adoptionBody, adoptionEntry } from '../../services/job-tracker/store/catalog/adoption.js';
-import { adoptStore } from '../../services/job-tracker/cluster/adopt-store.js';
-import { LocalRegistry } from '../../shared/registry/registries/local.js';
+import { WallClock } from './node-clock.ts';
+import { type Mistakes, SimTracker } from './sim-tracker.ts';
+import { MemoryDatabase } from './store/memory-database.ts';
+import type { World } from './world.ts';
+import { adoptionBody, adoptionEntry } from '../../services/job-tracker/store/catalog/adoption.ts';
+import { adoptStore } from '../../services/job-tracker/cluster/adopt-store.ts';
+import { LocalRegistry } from '../../shared/registry/registries/local.ts';
 
 const wrongNodeId = 'tracker-4';
 

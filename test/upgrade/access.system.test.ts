@@ -4,14 +4,14 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { pemBlocks } from '../../shared/access/access-folder.js';
-import { unverifiedClaims } from '../../shared/access/tokens/claims.js';
-import { TokenKeys } from '../../shared/access/tokens/token-keys.js';
-import { systemClock } from '../../shared/time/clock.js';
-import { editKeyFiles } from '../kit/key-file.js';
-import { lts } from '../kit/lts.js';
-import { systemPart } from '../kit/system-parts.js';
-import { unpack } from './fixtures.js';
+import { pemBlocks } from '../../shared/access/access-folder.ts';
+import { unverifiedClaims } from '../../shared/access/tokens/claims.ts';
+import { TokenKeys } from '../../shared/access/tokens/token-keys.ts';
+import { systemClock } from '../../shared/time/clock.ts';
+import { editKeyFiles } from '../kit/key-file.ts';
+import { lts } from '../kit/lts.ts';
+import { systemPart } from '../kit/system-parts.ts';
+import { unpack } from './fixtures.ts';
 
 const day = 86_400_000;
 let home: string;

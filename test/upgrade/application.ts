@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import type * as Library from '../../services/job-client/index.js';
-import { systemClock } from '../../shared/time/clock.js';
-import type { Release } from './release.js';
-import { groups } from './rolling-cluster.js';
+import type * as Library from '../../services/job-client/index.ts';
+import { systemClock } from '../../shared/time/clock.ts';
+import type { Release } from './release.ts';
+import { groups } from './rolling-cluster.ts';
 
 /** The steps of `workflow`, which their runs name as the payload. */
 export const stepNames = ['load', 'bill', 'mail', 'close'] as const;

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { appendFileSync, existsSync } from 'node:fs';
-import type * as Library from '../../services/task-tracker/index.js';
-import { addAndWait } from './former-parts.js';
+import type * as Library from '../../services/task-tracker/index.ts';
+import { addAndWait } from './former-parts.ts';
 
 // Runners of scenario-batches.ts. They use the library of the release whose worker loads them.
 const { DoNotRetry, durable } = (await import(process.env['UPGRADE_LIBRARY'] ?? '')) as typeof Library;

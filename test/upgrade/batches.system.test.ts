@@ -2,13 +2,13 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { JobClient } from '../../services/job-client/index.js';
-import { jobType } from '../../services/task-tracker/job-type.js';
-import { lastingPort } from '../kit/ports.js';
-import { sized } from '../kit/sized.js';
-import { releasesWith, unpack } from './fixtures.js';
-import { Release } from './release.js';
-import { restored } from './restore.js';
+import { JobClient } from '../../services/job-client/index.ts';
+import { jobType } from '../../services/task-tracker/job-type.ts';
+import { lastingPort } from '../kit/ports.ts';
+import { sized } from '../kit/sized.ts';
+import { releasesWith, unpack } from './fixtures.ts';
+import { Release } from './release.ts';
+import { restored } from './restore.ts';
 import {
   cartItems,
   failedRuns,
@@ -19,10 +19,10 @@ import {
   typedJobs,
   unservedJobs,
   untilState,
-} from './scenario-batches.js';
-import { startDurableTracker } from './scenario-durable.js';
-import { effects, startRecordingWorker } from './scenario-state.js';
-import { type ListedJob, type Printed, Services } from './services.js';
+} from './scenario-batches.ts';
+import { startDurableTracker } from './scenario-durable.ts';
+import { effects, startRecordingWorker } from './scenario-state.ts';
+import { type ListedJob, type Printed, Services } from './services.ts';
 
 const lts = new Release();
 const allJobs = 'job list --group work --limit 1000';

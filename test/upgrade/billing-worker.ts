@@ -1,4 +1,4 @@
-import type { TestSchedulerOptions } from '../../services/embedded/test-scheduler-types.js';
+import type { TestSchedulerOptions } from '../../services/embedded/test-scheduler-types.ts';
 
 /** The numbers of the months that each task has billed, in order. */
 export type Bills = Record<string, number[]>;

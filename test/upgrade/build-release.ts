@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { packageRoot } from '../../shared/package-root.js';
-import { npmEnv } from '../harness/deploy/outside-project.js';
+import { packageRoot } from '../../shared/package-root.ts';
+import { npmEnv } from '../harness/deploy/outside-project.ts';
 
 /**
  * Builds a commit of this repository with the packages of its lock file, and returns its folder. The build

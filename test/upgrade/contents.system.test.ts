@@ -3,10 +3,10 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { openDatabase } from '../kit/outbox-database.js';
-import { storesFor } from '../kit/sized.js';
-import { unpack } from './fixtures.js';
-import { restored } from './restore.js';
+import { openDatabase } from '../kit/outbox-database.ts';
+import { storesFor } from '../kit/sized.ts';
+import { unpack } from './fixtures.ts';
+import { restored } from './restore.ts';
 
 type Row = Record<string, string | null>;
 type Select = (sql: string) => Promise<Row[]>;

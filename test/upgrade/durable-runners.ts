@@ -1,6 +1,6 @@
 import { appendFileSync, existsSync } from 'node:fs';
-import type * as Library from '../../services/task-tracker/index.js';
-import { addAndWait } from './former-parts.js';
+import type * as Library from '../../services/task-tracker/index.ts';
+import { addAndWait } from './former-parts.ts';
 
 // Runners of scenario-durable.ts. They use the library of the release whose worker loads them.
 const { DoNotRetry, durable } = (await import(process.env['UPGRADE_LIBRARY'] ?? '')) as typeof Library;

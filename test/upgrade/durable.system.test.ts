@@ -2,15 +2,15 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { JobClient } from '../../services/job-client/index.js';
-import { lastingPort } from '../kit/ports.js';
-import { sized } from '../kit/sized.js';
-import { releasesWith, unpack } from './fixtures.js';
-import { Release } from './release.js';
-import { restored } from './restore.js';
-import { startDurableTracker } from './scenario-durable.js';
-import { effects, startRecordingWorker } from './scenario-state.js';
-import { Services } from './services.js';
+import { JobClient } from '../../services/job-client/index.ts';
+import { lastingPort } from '../kit/ports.ts';
+import { sized } from '../kit/sized.ts';
+import { releasesWith, unpack } from './fixtures.ts';
+import { Release } from './release.ts';
+import { restored } from './restore.ts';
+import { startDurableTracker } from './scenario-durable.ts';
+import { effects, startRecordingWorker } from './scenario-state.ts';
+import { Services } from './services.ts';
 
 const lts = new Release();
 

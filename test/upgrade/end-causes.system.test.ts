@@ -2,14 +2,14 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { JobClient } from '../../services/job-client/index.js';
-import { oldMessages } from '../kit/old-messages.js';
-import { lastingPort } from '../kit/ports.js';
-import { unpack } from './fixtures.js';
-import { Release } from './release.js';
-import { restored } from './restore.js';
-import { startDurableTracker } from './scenario-durable.js';
-import { Services } from './services.js';
+import { JobClient } from '../../services/job-client/index.ts';
+import { oldMessages } from '../kit/old-messages.ts';
+import { lastingPort } from '../kit/ports.ts';
+import { unpack } from './fixtures.ts';
+import { Release } from './release.ts';
+import { restored } from './restore.ts';
+import { startDurableTracker } from './scenario-durable.ts';
+import { Services } from './services.ts';
 
 const firstAdded = 100;
 

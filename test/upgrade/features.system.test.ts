@@ -2,14 +2,14 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { eventually } from '../kit/eventually.js';
-import { lastingPort } from '../kit/ports.js';
-import { sized, storesFor } from '../kit/sized.js';
-import { releasesWith, unpack } from './fixtures.js';
-import { Release } from './release.js';
-import { restored } from './restore.js';
-import { password, workerOptions } from './scenario-features.js';
-import { type ListedJob, type Printed, Services } from './services.js';
+import { eventually } from '../kit/eventually.ts';
+import { lastingPort } from '../kit/ports.ts';
+import { sized, storesFor } from '../kit/sized.ts';
+import { releasesWith, unpack } from './fixtures.ts';
+import { Release } from './release.ts';
+import { restored } from './restore.ts';
+import { password, workerOptions } from './scenario-features.ts';
+import { type ListedJob, type Printed, Services } from './services.ts';
 
 type Fields = Record<string, unknown>;
 type Run = ListedJob & { message: string };

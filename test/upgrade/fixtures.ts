@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFil
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { packageRoot } from '../../shared/package-root.js';
+import { packageRoot } from '../../shared/package-root.ts';
 
 const folder = join(packageRoot, 'test/upgrade/fixtures');
 

@@ -1,4 +1,4 @@
-import type { EndedParts, NamedPart, RunnerContext } from '../../services/task-tracker/index.js';
+import type { EndedParts, NamedPart, RunnerContext } from '../../services/task-tracker/index.ts';
 
 /** The calls for parts of the releases up to 0.25.0, with which their fixtures are made. */
 interface FormerParts {

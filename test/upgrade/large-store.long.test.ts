@@ -3,14 +3,14 @@ import { join } from 'node:path';
 import Database from 'better-sqlite3';
 import pg from 'pg';
 import { expect, it, onTestFinished } from 'vitest';
-import { JobClient } from '../../services/job-client/index.js';
-import { TaskTracker } from '../../services/task-tracker/index.js';
-import { eventually } from '../kit/eventually.js';
-import { startPostgres } from '../kit/postgres.js';
-import type { ServiceProcess } from '../kit/service-process.js';
-import { unpack } from './fixtures.js';
-import { Release } from './release.js';
-import type { ListedJob } from './services.js';
+import { JobClient } from '../../services/job-client/index.ts';
+import { TaskTracker } from '../../services/task-tracker/index.ts';
+import { eventually } from '../kit/eventually.ts';
+import { startPostgres } from '../kit/postgres.ts';
+import type { ServiceProcess } from '../kit/service-process.ts';
+import { unpack } from './fixtures.ts';
+import { Release } from './release.ts';
+import type { ListedJob } from './services.ts';
 
 // The search index is built after the upgrade, beside the work. Answers must be right before it is complete.
 

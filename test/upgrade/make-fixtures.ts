@@ -4,18 +4,18 @@ import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, stat
 import { tmpdir } from 'node:os';
 import { join, relative, resolve } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { packageRoot } from '../../shared/package-root.js';
-import { lastingPort } from '../kit/ports.js';
-import { postgresPrograms, startPostgres } from '../kit/postgres.js';
-import { Release } from './release.js';
-import { playBasics } from './scenario.js';
-import { playBatches } from './scenario-batches.js';
-import { playDurable } from './scenario-durable.js';
-import { playFeatures } from './scenario-features.js';
-import { playMarks } from './scenario-marks.js';
-import { playOutboxes } from './scenario-outboxes.js';
-import { playState } from './scenario-state.js';
-import { Services } from './services.js';
+import { packageRoot } from '../../shared/package-root.ts';
+import { lastingPort } from '../kit/ports.ts';
+import { postgresPrograms, startPostgres } from '../kit/postgres.ts';
+import { Release } from './release.ts';
+import { playBasics } from './scenario.ts';
+import { playBatches } from './scenario-batches.ts';
+import { playDurable } from './scenario-durable.ts';
+import { playFeatures } from './scenario-features.ts';
+import { playMarks } from './scenario-marks.ts';
+import { playOutboxes } from './scenario-outboxes.ts';
+import { playState } from './scenario-state.ts';
+import { Services } from './services.ts';
 
 const [root, name, only] = process.argv.slice(2);
 if (root === undefined || name === undefined) {

@@ -3,10 +3,10 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import type * as embedded from '../../services/embedded/test-scheduler.js';
-import { packageRoot } from '../../shared/package-root.js';
-import type * as time from '../../shared/time/test-clock.js';
-import { billingWorker, type Bills } from './billing-worker.js';
+import type * as embedded from '../../services/embedded/test-scheduler.ts';
+import { packageRoot } from '../../shared/package-root.ts';
+import type * as time from '../../shared/time/test-clock.ts';
+import { billingWorker, type Bills } from './billing-worker.ts';
 
 const [root, name] = process.argv.slice(2);
 if (root === undefined || name === undefined) {

@@ -1,9 +1,9 @@
 import { appendFileSync, existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
-import type * as Library from '../../services/task-tracker/index.js';
-import type * as TypedLibrary from '../../services/task-tracker/job-type.js';
-import { addAndWait, formerParts } from './former-parts.js';
+import type * as Library from '../../services/task-tracker/index.ts';
+import type * as TypedLibrary from '../../services/task-tracker/job-type.ts';
+import { addAndWait, formerParts } from './former-parts.ts';
 
 // Runners of scenario-marks.ts. They use the library of the release whose worker loads them.
 const libraryUrl = process.env['UPGRADE_LIBRARY'] ?? '';

@@ -1,18 +1,18 @@
 /** The stores are those of real releases. old-trackers.long.test.ts also runs their JobTrackers. */
 import pg from 'pg';
 import { expect, it } from 'vitest';
-import { migrations } from '../../services/job-tracker/store/postgres/migrate.js';
-import { oldestTracker } from '../../services/job-tracker/store/oldest-tracker.js';
-import { latestVersion } from '../../services/job-tracker/store/sqlite/migrate.js';
-import { newId } from '../../shared/ids.js';
-import { encodeMember } from '../../shared/registry/member-codec.js';
-import { version } from '../../shared/version.js';
-import { eventually } from '../kit/eventually.js';
-import { type Ended, lts } from '../kit/lts.js';
-import { releases, unpack } from './fixtures.js';
-import { query, schemaOf, siteIn, startTracker, type StoreSite } from './old-trackers.js';
-import { Release } from './release.js';
-import { restored } from './restore.js';
+import { migrations } from '../../services/job-tracker/store/postgres/migrate.ts';
+import { oldestTracker } from '../../services/job-tracker/store/oldest-tracker.ts';
+import { latestVersion } from '../../services/job-tracker/store/sqlite/migrate.ts';
+import { newId } from '../../shared/ids.ts';
+import { encodeMember } from '../../shared/registry/member-codec.ts';
+import { version } from '../../shared/version.ts';
+import { eventually } from '../kit/eventually.ts';
+import { type Ended, lts } from '../kit/lts.ts';
+import { releases, unpack } from './fixtures.ts';
+import { query, schemaOf, siteIn, startTracker, type StoreSite } from './old-trackers.ts';
+import { Release } from './release.ts';
+import { restored } from './restore.ts';
 
 const current = new Release();
 

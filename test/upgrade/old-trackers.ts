@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import Database from 'better-sqlite3';
 import pg from 'pg';
 import { onTestFinished } from 'vitest';
-import type { ServiceProcess } from '../kit/service-process.js';
-import type { Release } from './release.js';
-import { kill } from './services.js';
+import type { ServiceProcess } from '../kit/service-process.ts';
+import type { Release } from './release.ts';
+import { kill } from './services.ts';
 
 /** A store, and the options with which a JobTracker or a command finds it. */
 export interface StoreSite {

@@ -3,11 +3,11 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { eventually } from '../kit/eventually.js';
-import { lastingPort } from '../kit/ports.js';
-import type { ServiceProcess } from '../kit/service-process.js';
-import { buildRelease } from './build-release.js';
-import { Release } from './release.js';
+import { eventually } from '../kit/eventually.ts';
+import { lastingPort } from '../kit/ports.ts';
+import type { ServiceProcess } from '../kit/service-process.ts';
+import { buildRelease } from './build-release.ts';
+import { Release } from './release.ts';
 
 const [old, current] = [new Release(buildRelease('3089d245')), new Release()];
 

@@ -2,16 +2,16 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { eventually } from '../kit/eventually.js';
-import { lastingPort } from '../kit/ports.js';
-import { storesFor } from '../kit/sized.js';
-import { releasesWith, unpack } from './fixtures.js';
-import { Release } from './release.js';
-import { restored } from './restore.js';
-import { startDurableTracker } from './scenario-durable.js';
-import { applicationUrl, outboxTables, startRelay } from './scenario-outboxes.js';
-import { applicationDatabase, effects, startRecordingWorker } from './scenario-state.js';
-import { type ListedJob, Services } from './services.js';
+import { eventually } from '../kit/eventually.ts';
+import { lastingPort } from '../kit/ports.ts';
+import { storesFor } from '../kit/sized.ts';
+import { releasesWith, unpack } from './fixtures.ts';
+import { Release } from './release.ts';
+import { restored } from './restore.ts';
+import { startDurableTracker } from './scenario-durable.ts';
+import { applicationUrl, outboxTables, startRelay } from './scenario-outboxes.ts';
+import { applicationDatabase, effects, startRecordingWorker } from './scenario-state.ts';
+import { type ListedJob, Services } from './services.ts';
 
 const lts = new Release();
 const waitingRows = { lts_outbox: ['1', '2', '3'], lts_submit: ['1', '2', '3', '4'] };

@@ -1,10 +1,10 @@
 // System parts: none.
 import { rmSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
-import { startTestScheduler } from '../../services/embedded/test-scheduler.js';
-import { TestClock } from '../../shared/time/test-clock.js';
-import { billingWorker, type Bills } from './billing-worker.js';
-import { releasesWith, unpack } from './fixtures.js';
+import { startTestScheduler } from '../../services/embedded/test-scheduler.ts';
+import { TestClock } from '../../shared/time/test-clock.ts';
+import { billingWorker, type Bills } from './billing-worker.ts';
+import { releasesWith, unpack } from './fixtures.ts';
 
 it('an upgrade from 0.22.0 repeats no period, and lists those that its shifts have left out', async () => {
   const { folder, printed } = unpack('f7e2bae0', 'periods-sqlite');

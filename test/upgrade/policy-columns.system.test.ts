@@ -2,16 +2,16 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { demandOf } from '../../services/job-tracker/store/demand.js';
-import { createPostgresStore } from '../../services/job-tracker/store/postgres/postgres-store.js';
-import { endOfOrder, startOfOrder } from '../../services/job-tracker/store/ready-key.js';
-import { createSqliteStore } from '../../services/job-tracker/store/sqlite/sqlite-store.js';
-import type { InstanceRow } from '../../services/job-tracker/store/status-store.js';
-import { runKey } from '../../services/job-tracker/store/task-key.js';
-import { partitionOf } from '../../shared/partition.js';
-import { admit, fire, fireRun, OpenStore, promote } from '../conformance/store/fixture.js';
-import { unpack } from './fixtures.js';
-import { restored } from './restore.js';
+import { demandOf } from '../../services/job-tracker/store/demand.ts';
+import { createPostgresStore } from '../../services/job-tracker/store/postgres/postgres-store.ts';
+import { endOfOrder, startOfOrder } from '../../services/job-tracker/store/ready-key.ts';
+import { createSqliteStore } from '../../services/job-tracker/store/sqlite/sqlite-store.ts';
+import type { InstanceRow } from '../../services/job-tracker/store/status-store.ts';
+import { runKey } from '../../services/job-tracker/store/task-key.ts';
+import { partitionOf } from '../../shared/partition.ts';
+import { admit, fire, fireRun, OpenStore, promote } from '../conformance/store/fixture.ts';
+import { unpack } from './fixtures.ts';
+import { restored } from './restore.ts';
 
 type Kind = 'sqlite' | 'postgres';
 

@@ -1,8 +1,8 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
-import { packageRoot } from '../../shared/package-root.js';
-import { type Ended, lts } from '../kit/lts.js';
-import { ServiceProcess } from '../kit/service-process.js';
+import { packageRoot } from '../../shared/package-root.ts';
+import { type Ended, lts } from '../kit/lts.ts';
+import { ServiceProcess } from '../kit/service-process.ts';
 
 /** A built checkout of any release: its command, and its services as real processes. */
 export class Release {

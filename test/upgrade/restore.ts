@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import Database from 'better-sqlite3';
 import pg from 'pg';
 import { onTestFinished } from 'vitest';
-import { startPostgres } from '../kit/postgres.js';
+import { startPostgres } from '../kit/postgres.ts';
 
 const dayMs = 86_400_000;
 

@@ -1,13 +1,13 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { eventually } from '../kit/eventually.js';
-import { lastingPort } from '../kit/ports.js';
-import { type Postgres, startPostgres } from '../kit/postgres.js';
-import type { ServiceProcess } from '../kit/service-process.js';
-import { ZooKeeperServer } from '../kit/zookeeper.js';
-import type { Release } from './release.js';
-import { kill, runnersFile } from './services.js';
+import { eventually } from '../kit/eventually.ts';
+import { lastingPort } from '../kit/ports.ts';
+import { type Postgres, startPostgres } from '../kit/postgres.ts';
+import type { ServiceProcess } from '../kit/service-process.ts';
+import { ZooKeeperServer } from '../kit/zookeeper.ts';
+import type { Release } from './release.ts';
+import { kill, runnersFile } from './services.ts';
 
 /** The groups of the workers. Each has two. */
 export const groups = ['work', 'other'] as const;

@@ -1,21 +1,21 @@
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
-import type { NewJob } from '../../services/job-client/index.js';
-import { packageRoot } from '../../shared/package-root.js';
-import { systemClock } from '../../shared/time/clock.js';
-import { Admin } from '../harness/cluster/admin.js';
-import { compareTimes, type TimeRow } from '../kills/compare-times.js';
-import { everySecond, secondMs } from '../kills/scheduled-jobs.js';
-import { eventually } from '../kit/eventually.js';
-import { pathWithPostgres } from '../kit/postgres.js';
-import { Application, Ledger, stepNames, workflow } from './application.js';
-import { billingGroups, BillingLoad } from './billing-load.js';
-import { buildRelease } from './build-release.js';
-import { releases } from './fixtures.js';
-import { Release } from './release.js';
-import { groups, type Node, RollingCluster } from './rolling-cluster.js';
-import type { Witnessed } from './runners.js';
+import type { NewJob } from '../../services/job-client/index.ts';
+import { packageRoot } from '../../shared/package-root.ts';
+import { systemClock } from '../../shared/time/clock.ts';
+import { Admin } from '../harness/cluster/admin.ts';
+import { compareTimes, type TimeRow } from '../kills/compare-times.ts';
+import { everySecond, secondMs } from '../kills/scheduled-jobs.ts';
+import { eventually } from '../kit/eventually.ts';
+import { pathWithPostgres } from '../kit/postgres.ts';
+import { Application, Ledger, stepNames, workflow } from './application.ts';
+import { billingGroups, BillingLoad } from './billing-load.ts';
+import { buildRelease } from './build-release.ts';
+import { releases } from './fixtures.ts';
+import { Release } from './release.ts';
+import { groups, type Node, RollingCluster } from './rolling-cluster.ts';
+import type { Witnessed } from './runners.ts';
 
 // Follows the steps of docs/operations/upgrading.md, from the previous release to this code.
 

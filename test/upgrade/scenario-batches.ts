@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import type * as Library from '../../services/job-client/index.js';
-import type * as TypedLibrary from '../../services/task-tracker/job-type.js';
-import { eventually } from '../kit/eventually.js';
-import { startDurableTracker } from './scenario-durable.js';
-import { effects, startRecordingWorker } from './scenario-state.js';
-import type { Printed, Services } from './services.js';
+import type * as Library from '../../services/job-client/index.ts';
+import type * as TypedLibrary from '../../services/task-tracker/job-type.ts';
+import { eventually } from '../kit/eventually.ts';
+import { startDurableTracker } from './scenario-durable.ts';
+import { effects, startRecordingWorker } from './scenario-state.ts';
+import type { Printed, Services } from './services.ts';
 
 const farFuture = Date.UTC(2090, 0, 1);
 

@@ -1,6 +1,6 @@
-import { eventually } from '../kit/eventually.js';
-import { effects, startRecordingWorker } from './scenario-state.js';
-import type { Printed, Services } from './services.js';
+import { eventually } from '../kit/eventually.ts';
+import { effects, startRecordingWorker } from './scenario-state.ts';
+import type { Printed, Services } from './services.ts';
 
 export async function startDurableTracker(services: Services): Promise<void> {
   await services.startTracker('--retention 36500d --lost-after 10m');

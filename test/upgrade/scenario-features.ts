@@ -2,10 +2,10 @@ import { cpSync, mkdirSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { eventually } from '../kit/eventually.js';
-import { lastingPort } from '../kit/ports.js';
-import type { Line } from './scenario-jobs.js';
-import type { Printed, Services } from './services.js';
+import { eventually } from '../kit/eventually.ts';
+import { lastingPort } from '../kit/ports.ts';
+import type { Line } from './scenario-jobs.ts';
+import type { Printed, Services } from './services.ts';
 
 /** The password of the user anna. */
 export const password = 'correct horse battery';

@@ -1,11 +1,11 @@
-import type * as Library from '../../services/job-client/index.js';
-import type * as TypedLibrary from '../../services/task-tracker/job-type.js';
-import { eventually } from '../kit/eventually.js';
-import type { ServiceProcess } from '../kit/service-process.js';
-import { runOf, untilState } from './scenario-batches.js';
-import { startDurableTracker } from './scenario-durable.js';
-import { effects, libraryUrl, startRecordingWorker } from './scenario-state.js';
-import type { Printed, Services } from './services.js';
+import type * as Library from '../../services/job-client/index.ts';
+import type * as TypedLibrary from '../../services/task-tracker/job-type.ts';
+import { eventually } from '../kit/eventually.ts';
+import type { ServiceProcess } from '../kit/service-process.ts';
+import { runOf, untilState } from './scenario-batches.ts';
+import { startDurableTracker } from './scenario-durable.ts';
+import { effects, libraryUrl, startRecordingWorker } from './scenario-state.ts';
+import type { Printed, Services } from './services.ts';
 
 const dayMs = 86_400_000;
 const atMostOnce = { on_worker_loss: 'FAIL' } as const;

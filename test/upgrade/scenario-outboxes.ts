@@ -1,12 +1,12 @@
 import { join } from 'node:path';
-import type * as Library from '../../services/job-client/index.js';
-import { eventually } from '../kit/eventually.js';
-import type { OutboxDatabase } from '../kit/outbox-database.js';
-import { lastingPort } from '../kit/ports.js';
-import type { ServiceProcess } from '../kit/service-process.js';
-import { startDurableTracker } from './scenario-durable.js';
-import { applicationDatabase, libraryUrl, type OldOutboxLibrary } from './scenario-state.js';
-import { type ListedJob, type Printed, Services } from './services.js';
+import type * as Library from '../../services/job-client/index.ts';
+import { eventually } from '../kit/eventually.ts';
+import type { OutboxDatabase } from '../kit/outbox-database.ts';
+import { lastingPort } from '../kit/ports.ts';
+import type { ServiceProcess } from '../kit/service-process.ts';
+import { startDurableTracker } from './scenario-durable.ts';
+import { applicationDatabase, libraryUrl, type OldOutboxLibrary } from './scenario-state.ts';
+import { type ListedJob, type Printed, Services } from './services.ts';
 
 /** The tables. Each has the jobs of one key, which has its name and runs in order. */
 export const outboxTables = ['lts_outbox', 'lts_submit'] as const;

@@ -1,13 +1,13 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import type * as Library from '../../services/job-client/index.js';
-import { startNoticeReceiver } from '../kit/channels/notice-receiver.js';
-import { eventually } from '../kit/eventually.js';
-import { openDatabase, type OutboxDatabase } from '../kit/outbox-database.js';
-import type { ServiceProcess } from '../kit/service-process.js';
-import type { Line } from './scenario-jobs.js';
-import { kill, type Printed, type Services } from './services.js';
+import type * as Library from '../../services/job-client/index.ts';
+import { startNoticeReceiver } from '../kit/channels/notice-receiver.ts';
+import { eventually } from '../kit/eventually.ts';
+import { openDatabase, type OutboxDatabase } from '../kit/outbox-database.ts';
+import type { ServiceProcess } from '../kit/service-process.ts';
+import type { Line } from './scenario-jobs.ts';
+import { kill, type Printed, type Services } from './services.ts';
 
 const recorded = (text: string): { type: string; payload_text: string } => ({ type: 'record', payload_text: text });
 

@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ServiceProcess } from '../kit/service-process.js';
-import { briefMs, further, jobs, keptByGateway, lostAndMissed, schedules } from './scenario-jobs.js';
-import { kill, type Printed, type Services } from './services.js';
+import type { ServiceProcess } from '../kit/service-process.ts';
+import { briefMs, further, jobs, keptByGateway, lostAndMissed, schedules } from './scenario-jobs.ts';
+import { kill, type Printed, type Services } from './services.ts';
 
 /** Commands whose output later releases must reproduce. */
 const readings = [

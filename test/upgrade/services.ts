@@ -1,10 +1,10 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { eventually } from '../kit/eventually.js';
-import type { ServiceProcess } from '../kit/service-process.js';
-import type { Release } from './release.js';
-import type { Line } from './scenario-jobs.js';
+import { eventually } from '../kit/eventually.ts';
+import type { ServiceProcess } from '../kit/service-process.ts';
+import type { Release } from './release.ts';
+import type { Line } from './scenario-jobs.ts';
 
 /** The needed fields of a job in `lts job list -o json`. */
 export interface ListedJob {

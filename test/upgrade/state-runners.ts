@@ -1,6 +1,6 @@
 import { appendFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type * as Library from '../../services/task-tracker/index.js';
+import type * as Library from '../../services/task-tracker/index.ts';
 
 // Runners of scenario-state.ts and billing-load.ts. They use the library of the release whose worker loads them.
 const { Outcome } = (await import(process.env['UPGRADE_LIBRARY'] ?? '')) as typeof Library;

@@ -2,15 +2,15 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { JobClient, outboxSchema } from '../../services/job-client/index.js';
-import { type NoticeReceiverFixture, startNoticeReceiver } from '../kit/channels/notice-receiver.js';
-import { eventually } from '../kit/eventually.js';
-import { lastingPort } from '../kit/ports.js';
-import { sized } from '../kit/sized.js';
-import { releasesWith, unpack } from './fixtures.js';
-import { Release } from './release.js';
-import { postponeDeadlines, restored } from './restore.js';
-import { applicationUrl } from './scenario-outboxes.js';
+import { JobClient, outboxSchema } from '../../services/job-client/index.ts';
+import { type NoticeReceiverFixture, startNoticeReceiver } from '../kit/channels/notice-receiver.ts';
+import { eventually } from '../kit/eventually.ts';
+import { lastingPort } from '../kit/ports.ts';
+import { sized } from '../kit/sized.ts';
+import { releasesWith, unpack } from './fixtures.ts';
+import { Release } from './release.ts';
+import { postponeDeadlines, restored } from './restore.ts';
+import { applicationUrl } from './scenario-outboxes.ts';
 import {
   applicationDatabase,
   declared,
@@ -18,8 +18,8 @@ import {
   startAlertingTracker,
   startGateway,
   startRecordingWorker,
-} from './scenario-state.js';
-import { Services } from './services.js';
+} from './scenario-state.ts';
+import { Services } from './services.ts';
 
 const lts = new Release();
 

@@ -1,15 +1,15 @@
 // System parts: none.
 import { rmSync } from 'node:fs';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { JobClient, type JobResult } from '../../services/job-client/index.js';
-import { eventually } from '../kit/eventually.js';
-import type { Ended } from '../kit/lts.js';
-import { sized } from '../kit/sized.js';
-import type { ServiceProcess } from '../kit/service-process.js';
-import { type Left, releases, unpack } from './fixtures.js';
-import { Release } from './release.js';
-import { restored } from './restore.js';
-import { type ListedJob, runnersFile } from './services.js';
+import { JobClient, type JobResult } from '../../services/job-client/index.ts';
+import { eventually } from '../kit/eventually.ts';
+import type { Ended } from '../kit/lts.ts';
+import { sized } from '../kit/sized.ts';
+import type { ServiceProcess } from '../kit/service-process.ts';
+import { type Left, releases, unpack } from './fixtures.ts';
+import { Release } from './release.ts';
+import { restored } from './restore.ts';
+import { type ListedJob, runnersFile } from './services.ts';
 
 type Fields = Record<string, unknown>;
 type Job = ListedJob & Fields;

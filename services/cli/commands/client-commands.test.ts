@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { reasons, type Reason } from '../../../shared/errors/reasons.js';
-import { clientCommands, nouns } from './client-commands.js';
-import { exitOfReason } from '../exit-codes.js';
-import { createProgram } from '../program.js';
-import { storeCommands } from './store/commands.js';
-import { serviceCommands } from './service/commands.js';
+import { reasons, type Reason } from '../../../shared/errors/reasons.ts';
+import { clientCommands, nouns } from './client-commands.ts';
+import { exitOfReason } from '../exit-codes.ts';
+import { createProgram } from '../program.ts';
+import { storeCommands } from './store/commands.ts';
+import { serviceCommands } from './service/commands.ts';
 
 const program = createProgram(
   { version: '1.2.3', clientCommands, nouns, services: serviceCommands, storeCommands },

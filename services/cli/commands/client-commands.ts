@@ -1,23 +1,23 @@
-import type { ClientCommand, CommandSet } from '../command.js';
-import { accessCommands } from './access/commands.js';
-import { alertCommands } from './alert/commands.js';
-import { auditCommands } from './audit/commands.js';
-import { calendarCommands } from './calendar/commands.js';
-import { catalogCommands } from './catalog/commands.js';
-import { clusterCommands } from './cluster/commands.js';
-import { crontabCommands } from './crontab/commands.js';
-import { definitionCommands } from './definitions/commands.js';
-import { importCommands } from './import/commands.js';
-import { jobCommands } from './job/commands.js';
-import { nodeCommands } from './node/commands.js';
-import { outboxCommands } from './outbox/commands.js';
-import { queueCommands } from './queue/commands.js';
-import { scheduleCommands } from './schedule/commands.js';
-import { statisticsCommands } from './statistics/commands.js';
-import { storeNoun } from './store/commands.js';
-import { undeliveredCommands } from './undelivered/commands.js';
-import { userCommands } from './user/commands.js';
-import { workflowCommands } from './workflow/commands.js';
+import type { ClientCommand, CommandSet } from '../command.ts';
+import { accessCommands } from './access/commands.ts';
+import { alertCommands } from './alert/commands.ts';
+import { auditCommands } from './audit/commands.ts';
+import { calendarCommands } from './calendar/commands.ts';
+import { catalogCommands } from './catalog/commands.ts';
+import { clusterCommands } from './cluster/commands.ts';
+import { crontabCommands } from './crontab/commands.ts';
+import { definitionCommands } from './definitions/commands.ts';
+import { importCommands } from './import/commands.ts';
+import { jobCommands } from './job/commands.ts';
+import { nodeCommands } from './node/commands.ts';
+import { outboxCommands } from './outbox/commands.ts';
+import { queueCommands } from './queue/commands.ts';
+import { scheduleCommands } from './schedule/commands.ts';
+import { statisticsCommands } from './statistics/commands.ts';
+import { storeNoun } from './store/commands.ts';
+import { undeliveredCommands } from './undelivered/commands.ts';
+import { userCommands } from './user/commands.ts';
+import { workflowCommands } from './workflow/commands.ts';
 
 /** The command sets in the order of `lts --help`. */
 const sets: readonly CommandSet[] = [

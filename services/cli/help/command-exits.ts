@@ -1,6 +1,6 @@
 /* The exit codes that the help of each kind of command lists. */
-import type { ClientCommand } from '../command.js';
-import { type ExitMeanings, generalMeanings } from '../exit-codes.js';
+import type { ClientCommand } from '../command.ts';
+import { type ExitMeanings, generalMeanings } from '../exit-codes.ts';
 
 /** Returns the exit codes of a client command with their meanings. */
 export function clientExits({ exits, exitMeanings, hasCallExits = true }: ClientCommand): ExitMeanings {

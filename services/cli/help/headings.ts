@@ -1,6 +1,6 @@
 /* The headings of help texts in their order, with the commands or the keys of options below each. */
-import { builtInOptions } from '../job-input/built-in-options.js';
-import { firingOptions, placementOptions, shardingOptions } from '../job-input/submit-options.js';
+import { builtInOptions } from '../job-input/built-in-options.ts';
+import { firingOptions, placementOptions, shardingOptions } from '../job-input/submit-options.ts';
 
 /** The last match takes precedence, so the first heading can have all the rest. */
 export type Headings = Readonly<Record<string, RegExp>>;

@@ -1,7 +1,7 @@
 import { type Command, Help, Option } from 'commander';
-import type { SettingDescription } from '../../../shared/config/describe-settings.js';
-import { exitCodes, type ExitMeanings, type ExitName } from '../exit-codes.js';
-import { headingOf, type Headings } from './headings.js';
+import type { SettingDescription } from '../../../shared/config/describe-settings.ts';
+import { exitCodes, type ExitMeanings, type ExitName } from '../exit-codes.ts';
+import { headingOf, type Headings } from './headings.ts';
 
 /** The parts of a help text that commander does not have. */
 export interface HelpPage {

@@ -2,11 +2,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { loadSettings } from '../../../shared/config/load-settings.js';
-import { defineSettings } from '../../../shared/config/settings.js';
-import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { builtInFromOptions } from './built-in-from-options.js';
-import { builtInOptions } from './built-in-options.js';
+import { loadSettings } from '../../../shared/config/load-settings.ts';
+import { defineSettings } from '../../../shared/config/settings.ts';
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import { builtInFromOptions } from './built-in-from-options.ts';
+import { builtInOptions } from './built-in-options.ts';
 
 const settings = defineSettings(builtInOptions);
 const jobOf = (flags: Record<string, unknown>): Job =>

@@ -1,16 +1,16 @@
 import { extname } from 'node:path';
-import { flagOf, type ValuesOf } from '../../../shared/config/settings.js';
-import { LtsError, messageOf } from '../../../shared/errors/lts-error.js';
-import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import type { Script } from '../../../shared/grpc/generated/lts/v1/Script.js';
-import { builtInFields, builtInTypes } from '../../../shared/job/built-in-jobs.js';
-import { checkHeaders, repeatedHeader, repeatedHeaderRule } from '../../../shared/job/check-headers.js';
-import { readText } from '../../../shared/text/read-text.js';
-import { readShebang } from '../../../shared/text/shebang.js';
-import type { builtInOptions } from './built-in-options.js';
-import { definedFields } from './defined-fields.js';
-import { readInput } from '../options/read-input.js';
-import { UsageError } from '../usage-error.js';
+import { flagOf, type ValuesOf } from '../../../shared/config/settings.ts';
+import { LtsError, messageOf } from '../../../shared/errors/lts-error.ts';
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { Script } from '../../../shared/grpc/generated/lts/v1/Script.ts';
+import { builtInFields, builtInTypes } from '../../../shared/job/built-in-jobs.ts';
+import { checkHeaders, repeatedHeader, repeatedHeaderRule } from '../../../shared/job/check-headers.ts';
+import { readText } from '../../../shared/text/read-text.ts';
+import { readShebang } from '../../../shared/text/shebang.ts';
+import type { builtInOptions } from './built-in-options.ts';
+import { definedFields } from './defined-fields.ts';
+import { readInput } from '../options/read-input.ts';
+import { UsageError } from '../usage-error.ts';
 
 type BuiltInOptions = ValuesOf<typeof builtInOptions>;
 type Option = keyof BuiltInOptions;

@@ -1,5 +1,5 @@
-import { bool, duration, int, list, path, text, verbatim } from '../../../shared/config/kinds.js';
-import { secretNameForm, secretNameRule } from '../../../shared/secrets/references.js';
+import { bool, duration, int, list, path, text, verbatim } from '../../../shared/config/kinds.ts';
+import { secretNameForm, secretNameRule } from '../../../shared/secrets/references.ts';
 
 const headerList = list(verbatim({ pattern: /^[^:\s]+:/, form: 'name: value', word: 'name: value', max: 8_400 }), {
   commas: false,

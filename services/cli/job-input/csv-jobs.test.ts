@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { jobFieldNames } from '../../../shared/job/job-fields.js';
-import { batchesOf, checkFile } from './job-file.js';
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import { jobFieldNames } from '../../../shared/job/job-fields.ts';
+import { batchesOf, checkFile } from './job-file.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lts-csv-'));
 const file = join(folder, 'jobs.csv');

@@ -1,11 +1,11 @@
-import { didYouMean } from '../../../shared/config/nearest-name.js';
-import type { FileForm } from '../../../shared/job/job-field.js';
-import { jobFieldNamed, jobFieldNames } from '../../../shared/job/job-fields.js';
-import { parseInstant } from '../../../shared/schedule/instant.js';
-import { parseExactly } from '../../../shared/text/exact-json.js';
-import type { JobRecord } from './job-records.js';
-import { type CsvDialect, csvRows, findCsvHeader } from './csv-rows.js';
-import { UsageError } from '../usage-error.js';
+import { didYouMean } from '../../../shared/config/nearest-name.ts';
+import type { FileForm } from '../../../shared/job/job-field.ts';
+import { jobFieldNamed, jobFieldNames } from '../../../shared/job/job-fields.ts';
+import { parseInstant } from '../../../shared/schedule/instant.ts';
+import { parseExactly } from '../../../shared/text/exact-json.ts';
+import type { JobRecord } from './job-records.ts';
+import { type CsvDialect, csvRows, findCsvHeader } from './csv-rows.ts';
+import { UsageError } from '../usage-error.ts';
 
 type CellReader = (cell: string, place: string, name: string) => unknown;
 

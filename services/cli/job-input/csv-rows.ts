@@ -1,6 +1,6 @@
 import { pipeline } from 'node:stream/promises';
-import { UsageError } from '../usage-error.js';
-import { allLinesOf, linesOf, maxRecordBytes, readChunks } from './lines.js';
+import { UsageError } from '../usage-error.ts';
+import { allLinesOf, linesOf, maxRecordBytes, readChunks } from './lines.ts';
 
 /** Dialect of a CSV file. */
 export interface CsvDialect {

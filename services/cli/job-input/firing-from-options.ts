@@ -1,13 +1,13 @@
-import type { CalendarUse } from '../../../shared/grpc/generated/lts/v1/CalendarUse.js';
-import type { DailyWindow } from '../../../shared/grpc/generated/lts/v1/DailyWindow.js';
-import type { DataPeriod } from '../../../shared/grpc/generated/lts/v1/DataPeriod.js';
-import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import type { ValuesOf } from '../../../shared/config/settings.js';
-import { parseWeekdays } from '../../../shared/schedule/window-text.js';
-import { definedFields } from './defined-fields.js';
-import type { calendarOptions, firingOptions } from './submit-options.js';
-import { parseTime } from '../options/parse-time.js';
-import { UsageError } from '../usage-error.js';
+import type { CalendarUse } from '../../../shared/grpc/generated/lts/v1/CalendarUse.ts';
+import type { DailyWindow } from '../../../shared/grpc/generated/lts/v1/DailyWindow.ts';
+import type { DataPeriod } from '../../../shared/grpc/generated/lts/v1/DataPeriod.ts';
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { ValuesOf } from '../../../shared/config/settings.ts';
+import { parseWeekdays } from '../../../shared/schedule/window-text.ts';
+import { definedFields } from './defined-fields.ts';
+import type { calendarOptions, firingOptions } from './submit-options.ts';
+import { parseTime } from '../options/parse-time.ts';
+import { UsageError } from '../usage-error.ts';
 
 type FiringOptions = ValuesOf<typeof firingOptions>;
 

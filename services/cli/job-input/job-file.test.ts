@@ -5,10 +5,10 @@ import { writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { batchesOf, checkFile } from './job-file.js';
-import { rereadable } from './lines.js';
-import { ValueSplitter } from './value-splitter.js';
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import { batchesOf, checkFile } from './job-file.ts';
+import { rereadable } from './lines.ts';
+import { ValueSplitter } from './value-splitter.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lts-jobs-'));
 const file = join(folder, 'jobs.jsonl');

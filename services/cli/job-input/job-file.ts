@@ -1,8 +1,8 @@
-import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { isSchedule } from '../../../shared/job/check-schedule.js';
-import { jobFromRecord, WrongFileError } from './job-from-record.js';
-import { recordsOf } from './job-records.js';
-import { UsageError } from '../usage-error.js';
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import { isSchedule } from '../../../shared/job/check-schedule.ts';
+import { jobFromRecord, WrongFileError } from './job-from-record.ts';
+import { recordsOf } from './job-records.ts';
+import { UsageError } from '../usage-error.ts';
 
 /** Maximum bad lines in the error. */
 const maxProblems = 20;

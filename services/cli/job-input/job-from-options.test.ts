@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { loadSettings } from '../../../shared/config/load-settings.js';
-import { defineSettings } from '../../../shared/config/settings.js';
-import { isId } from '../../../shared/ids.js';
-import { submitOptions } from './submit-options.js';
-import { jobFromOptions } from './job-from-options.js';
-import { parsePastTime, parseTime } from '../options/parse-time.js';
+import { loadSettings } from '../../../shared/config/load-settings.ts';
+import { defineSettings } from '../../../shared/config/settings.ts';
+import { isId } from '../../../shared/ids.ts';
+import { submitOptions } from './submit-options.ts';
+import { jobFromOptions } from './job-from-options.ts';
+import { parsePastTime, parseTime } from '../options/parse-time.ts';
 
 const settings = defineSettings(submitOptions);
 const job = (flags: Record<string, unknown>): ReturnType<typeof jobFromOptions> =>

@@ -1,18 +1,18 @@
-import type { ValuesOf } from '../../../shared/config/settings.js';
-import { messageOf } from '../../../shared/errors/lts-error.js';
-import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import type { RetryPolicy } from '../../../shared/grpc/generated/lts/v1/RetryPolicy.js';
-import { newId } from '../../../shared/ids.js';
-import { durationMs } from '../../../shared/job/field-checks.js';
-import type { submitOptions } from './submit-options.js';
-import { builtInFromOptions } from './built-in-from-options.js';
-import { firingFromOptions } from './firing-from-options.js';
-import { definedFields } from './defined-fields.js';
-import { parseTime } from '../options/parse-time.js';
-import { placementFromOptions } from './placement-from-options.js';
-import { readPayload } from '../options/read-input.js';
-import { shardingFromOptions } from './sharding-from-options.js';
-import { UsageError } from '../usage-error.js';
+import type { ValuesOf } from '../../../shared/config/settings.ts';
+import { messageOf } from '../../../shared/errors/lts-error.ts';
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { RetryPolicy } from '../../../shared/grpc/generated/lts/v1/RetryPolicy.ts';
+import { newId } from '../../../shared/ids.ts';
+import { durationMs } from '../../../shared/job/field-checks.ts';
+import type { submitOptions } from './submit-options.ts';
+import { builtInFromOptions } from './built-in-from-options.ts';
+import { firingFromOptions } from './firing-from-options.ts';
+import { definedFields } from './defined-fields.ts';
+import { parseTime } from '../options/parse-time.ts';
+import { placementFromOptions } from './placement-from-options.ts';
+import { readPayload } from '../options/read-input.ts';
+import { shardingFromOptions } from './sharding-from-options.ts';
+import { UsageError } from '../usage-error.ts';
 
 /** Parsed options of `lts job submit`. */
 export type SubmitOptions = ValuesOf<typeof submitOptions>;

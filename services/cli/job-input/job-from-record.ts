@@ -1,18 +1,18 @@
 import { randomUUID } from 'node:crypto';
-import { refuseDelay } from '../../../shared/definitions/checks.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { jobMessage } from '../../../shared/grpc/codecs/job-codec.js';
-import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { newId } from '../../../shared/ids.js';
-import { mapSecrets } from '../../../shared/job/built-in-jobs.js';
-import { checkJob } from '../../../shared/job/check-job.js';
-import { hiddenValue } from '../../../shared/job/hidden-value.js';
-import { withEndlessRepeat } from '../../../shared/job/library/shorthands.js';
-import { withTimes } from '../../../shared/job/library/written-times.js';
-import { ExactNumber, stringifyExactly } from '../../../shared/text/exact-json.js';
-import type { JobRecord } from './job-records.js';
-import { convertNumberFields } from './numbers-in-text.js';
-import { UsageError } from '../usage-error.js';
+import { refuseDelay } from '../../../shared/definitions/checks.ts';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { jobMessage } from '../../../shared/grpc/codecs/job-codec.ts';
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import { newId } from '../../../shared/ids.ts';
+import { mapSecrets } from '../../../shared/job/built-in-jobs.ts';
+import { checkJob } from '../../../shared/job/check-job.ts';
+import { hiddenValue } from '../../../shared/job/hidden-value.ts';
+import { withEndlessRepeat } from '../../../shared/job/library/shorthands.ts';
+import { withTimes } from '../../../shared/job/library/written-times.ts';
+import { ExactNumber, stringifyExactly } from '../../../shared/text/exact-json.ts';
+import type { JobRecord } from './job-records.ts';
+import { convertNumberFields } from './numbers-in-text.ts';
+import { UsageError } from '../usage-error.ts';
 
 const base64Pattern = /^[A-Za-z0-9+/]*={0,2}$/;
 /** Maximum nesting of lists and objects. Much deeper nesting overflows the stack of JSON.stringify. */

@@ -1,11 +1,11 @@
-import { messageOf } from '../../../shared/errors/lts-error.js';
-import { parseExactly } from '../../../shared/text/exact-json.js';
-import { csvRecords, jobsDialectOf } from './csv-jobs.js';
-import { startOf } from './csv-rows.js';
-import { tooDeepMessage } from './job-from-record.js';
-import { type Line, linesOf, chunksOf } from './lines.js';
-import { UsageError } from '../usage-error.js';
-import { ValueSplitter } from './value-splitter.js';
+import { messageOf } from '../../../shared/errors/lts-error.ts';
+import { parseExactly } from '../../../shared/text/exact-json.ts';
+import { csvRecords, jobsDialectOf } from './csv-jobs.ts';
+import { startOf } from './csv-rows.ts';
+import { tooDeepMessage } from './job-from-record.ts';
+import { type Line, linesOf, chunksOf } from './lines.ts';
+import { UsageError } from '../usage-error.ts';
+import { ValueSplitter } from './value-splitter.ts';
 
 /** Pattern of a line with which YAML begins, after any comments. */
 const yamlStart = /^\s*(---|%YAML|x-[\w-]+:|jobs:|groups:)/m;
@@ -56,7 +56,7 @@ function startsMultilineObject(line: string): boolean {
 }
 
 async function* yamlRecords(path: string): AsyncGenerator<JobRecord> {
-  const { entriesOf } = await import('./yaml/read-entries.js');
+  const { entriesOf } = await import('./yaml/read-entries.ts');
   const asLine = (place: string): string => `line ${place.slice(place.lastIndexOf(':') + 1)}`;
   for (const { list, place, value, placeOf } of entriesOf(path)) {
     const line = asLine(place);

@@ -2,10 +2,10 @@ import { createReadStream, createWriteStream, mkdtempSync, rmSync, statSync, wri
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { messageOf } from '../../../shared/errors/lts-error.js';
-import { readLine, UnknownEncoding, withoutMark } from '../../../shared/text/read-text.js';
-import { exitCodes } from '../exit-codes.js';
-import { UsageError } from '../usage-error.js';
+import { messageOf } from '../../../shared/errors/lts-error.ts';
+import { readLine, UnknownEncoding, withoutMark } from '../../../shared/text/read-text.ts';
+import { exitCodes } from '../exit-codes.ts';
+import { UsageError } from '../usage-error.ts';
 
 /** Maximum size of a record. No job that can be sent is longer. */
 export const maxRecordBytes = 16 * 1024 * 1024;

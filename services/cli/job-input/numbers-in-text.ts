@@ -1,5 +1,5 @@
 import type { Type } from 'protobufjs';
-import { dateInDigits } from '../options/parse-time.js';
+import { dateInDigits } from '../options/parse-time.ts';
 
 const numberType = /^(?:double|float|[su]?int\d\d)$/;
 const numberForm = /^[+-]?\d+(?:\.\d+)?(?:e[+-]?\d+)?$/i;

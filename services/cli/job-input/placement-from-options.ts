@@ -1,10 +1,10 @@
-import type { ValuesOf } from '../../../shared/config/settings.js';
-import type { NodeOrder } from '../../../shared/grpc/generated/lts/v1/NodeOrder.js';
-import type { Placement } from '../../../shared/grpc/generated/lts/v1/Placement.js';
-import { resourcesFromList } from '../../../shared/job/resources-setting.js';
-import type { placementOptions } from './submit-options.js';
-import { definedFields } from './defined-fields.js';
-import { UsageError } from '../usage-error.js';
+import type { ValuesOf } from '../../../shared/config/settings.ts';
+import type { NodeOrder } from '../../../shared/grpc/generated/lts/v1/NodeOrder.ts';
+import type { Placement } from '../../../shared/grpc/generated/lts/v1/Placement.ts';
+import { resourcesFromList } from '../../../shared/job/resources-setting.ts';
+import type { placementOptions } from './submit-options.ts';
+import { definedFields } from './defined-fields.ts';
+import { UsageError } from '../usage-error.ts';
 
 /** Builds the placement from the options, or undefined if they have none. Throws UsageError. */
 export function placementFromOptions(options: ValuesOf<typeof placementOptions>): Placement | undefined {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { shardingFromOptions } from './sharding-from-options.js';
+import { shardingFromOptions } from './sharding-from-options.ts';
 
 const shardsOf = (...shards: string[]): unknown =>
   shardingFromOptions({

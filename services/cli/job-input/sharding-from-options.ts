@@ -1,9 +1,9 @@
-import type { ValuesOf } from '../../../shared/config/settings.js';
-import type { ShardAllocation } from '../../../shared/grpc/generated/lts/v1/ShardAllocation.js';
-import type { Sharding } from '../../../shared/grpc/generated/lts/v1/Sharding.js';
-import type { shardingOptions } from './submit-options.js';
-import { definedFields } from './defined-fields.js';
-import { UsageError } from '../usage-error.js';
+import type { ValuesOf } from '../../../shared/config/settings.ts';
+import type { ShardAllocation } from '../../../shared/grpc/generated/lts/v1/ShardAllocation.ts';
+import type { Sharding } from '../../../shared/grpc/generated/lts/v1/Sharding.ts';
+import type { shardingOptions } from './submit-options.ts';
+import { definedFields } from './defined-fields.ts';
+import { UsageError } from '../usage-error.ts';
 
 type ShardingOptions = ValuesOf<typeof shardingOptions>;
 

@@ -1,4 +1,4 @@
-import { builtInOptions } from './built-in-options.js';
+import { builtInOptions } from './built-in-options.ts';
 import {
   bool,
   choice,
@@ -10,9 +10,9 @@ import {
   path,
   text,
   verbatim,
-} from '../../../shared/config/kinds.js';
-import { resourceList } from '../../../shared/job/resources-setting.js';
-import { group, limitKeyText, requestId, taskId } from '../options/common-options.js';
+} from '../../../shared/config/kinds.ts';
+import { resourceList } from '../../../shared/job/resources-setting.ts';
+import { group, limitKeyText, requestId, taskId } from '../options/common-options.ts';
 
 /** The --param option, for entries of ext_params. */
 export const param = {

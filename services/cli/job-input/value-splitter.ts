@@ -1,4 +1,4 @@
-import { UsageError } from '../usage-error.js';
+import { UsageError } from '../usage-error.ts';
 
 /** Maximum length of a value. No job that can be sent is longer. */
 const maxValueLength = 16 * 1024 * 1024;

@@ -1,8 +1,8 @@
-import { accessSetting } from '../../../shared/access/access-setting.js';
-import { address, choice, duration } from '../../../shared/config/kinds.js';
-import { defineSettings } from '../../../shared/config/settings.js';
-import { namespaceSetting } from '../../../shared/namespace/setting.js';
-import { outputForms } from '../output/output.js';
+import { accessSetting } from '../../../shared/access/access-setting.ts';
+import { address, choice, duration } from '../../../shared/config/kinds.ts';
+import { defineSettings } from '../../../shared/config/settings.ts';
+import { namespaceSetting } from '../../../shared/namespace/setting.ts';
+import { outputForms } from '../output/output.ts';
 
 /** Settings of all client commands, from options or the environment. */
 export const clientSettings = defineSettings({

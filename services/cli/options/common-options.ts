@@ -1,4 +1,4 @@
-import { text, verbatim } from '../../../shared/config/kinds.js';
+import { text, verbatim } from '../../../shared/config/kinds.ts';
 
 // Options that several commands share. The flag (--kebab-case) follows from the key. Options of a command are read only
 // from its command line, never from the environment or a file.

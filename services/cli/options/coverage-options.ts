@@ -1,4 +1,4 @@
-import { bool } from '../../../shared/config/kinds.js';
+import { bool } from '../../../shared/config/kinds.ts';
 
 /** What the payload or parameters of a trigger or retry mean for a schedule that runs each data period once. */
 export const coverageOptions = {

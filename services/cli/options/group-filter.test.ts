@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { groupFilter, groupsOption } from './group-filter.js';
+import { groupFilter, groupsOption } from './group-filter.ts';
 
 it('selects the groups of every --group', () => {
   expect(groupFilter()).toEqual({ node_group: '' });

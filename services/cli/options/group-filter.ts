@@ -1,4 +1,4 @@
-import { list, text } from '../../../shared/config/kinds.js';
+import { list, text } from '../../../shared/config/kinds.ts';
 
 /** The --group option of list commands. */
 export const groupsOption = {

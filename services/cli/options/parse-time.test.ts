@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { parsePeriod, parseTime } from './parse-time.js';
+import { parsePeriod, parseTime } from './parse-time.ts';
 
 const now = Date.UTC(2026, 11, 25);
 

@@ -1,7 +1,7 @@
-import { isInSeconds } from '../../../shared/job/field-checks.js';
-import { parseInstant } from '../../../shared/schedule/instant.js';
-import { parseDuration } from '../../../shared/time/duration.js';
-import { UsageError } from '../usage-error.js';
+import { isInSeconds } from '../../../shared/job/field-checks.ts';
+import { parseInstant } from '../../../shared/schedule/instant.ts';
+import { parseDuration } from '../../../shared/time/duration.ts';
+import { UsageError } from '../usage-error.ts';
 
 /** Pattern of `date +%Y%m%d`, optionally with minutes or seconds. Read as milliseconds, it would be decades off. */
 export const dateInDigits = /^20\d\d(0[1-9]|1[0-2])(0[1-9]|[12]\d|3[01])(\d{4}|\d{6})?$/;

@@ -1,6 +1,6 @@
-import { choice, listenAddress, orNone } from '../../../shared/config/kinds.js';
-import { defineSettings } from '../../../shared/config/settings.js';
-import { metricsSettings } from '../../../shared/metrics/metrics-settings.js';
+import { choice, listenAddress, orNone } from '../../../shared/config/kinds.ts';
+import { defineSettings } from '../../../shared/config/settings.ts';
+import { metricsSettings } from '../../../shared/metrics/metrics-settings.ts';
 
 /** Settings that every service process has. */
 export const processSettings = defineSettings({

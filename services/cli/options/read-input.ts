@@ -1,6 +1,6 @@
-import { messageOf } from '../../../shared/errors/lts-error.js';
-import { readAtMost } from '../../../shared/text/read-at-most.js';
-import { UsageError } from '../usage-error.js';
+import { messageOf } from '../../../shared/errors/lts-error.ts';
+import { readAtMost } from '../../../shared/text/read-at-most.ts';
+import { UsageError } from '../usage-error.ts';
 
 /** Reads a file, or standard input for "-". Throws UsageError, with `advice` if it is too large. */
 export function readInput(path: string, maxMiB: number, advice: string): Buffer {

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { UsageError } from '../usage-error.js';
+import { UsageError } from '../usage-error.ts';
 
 /**
  * Warns when a single-value option is repeated. Some commands take several groups or states, so users expect it of the

@@ -1,5 +1,5 @@
 import stringWidth from 'string-width';
-import { printable } from './printable.js';
+import { printable } from './printable.ts';
 
 /** A table: column headings and rows of cells. */
 export interface Rows {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { describeChanges } from './describe-changes.js';
+import { describeChanges } from './describe-changes.ts';
 
 it('shows where two long values differ', () => {
   const start = 'x'.repeat(200);

@@ -1,4 +1,4 @@
-import type { ChangedField } from '../../../shared/job/changed-fields.js';
+import type { ChangedField } from '../../../shared/job/changed-fields.ts';
 
 const maxValueLength = 60;
 

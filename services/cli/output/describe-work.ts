@@ -1,7 +1,7 @@
-import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import type { Wait__Output } from '../../../shared/grpc/generated/lts/v1/Wait.js';
-import { formatDuration } from '../../../shared/time/duration.js';
-import { forEachOfRun } from '../../../shared/workflow/step-items.js';
+import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { Wait__Output } from '../../../shared/grpc/generated/lts/v1/Wait.ts';
+import { formatDuration } from '../../../shared/time/duration.ts';
+import { forEachOfRun } from '../../../shared/workflow/step-items.ts';
 
 /** Describes a built-in job in one line. Empty for other jobs. */
 export function describeWork({ script, web_call: webCall, grpc_call: grpcCall, workflow, wait }: Job__Output): string {

@@ -1,7 +1,7 @@
-import { csvLine } from '../../../shared/text/csv.js';
-import { type Column, formatLines } from './columns.js';
-import type { OutputForm } from './output.js';
-import { toJson } from './to-json.js';
+import { csvLine } from '../../../shared/text/csv.ts';
+import { type Column, formatLines } from './columns.ts';
+import type { OutputForm } from './output.ts';
+import { toJson } from './to-json.ts';
 
 /** Prints a list incrementally, as one JSON array or as rows below one heading. */
 export class List<T> {

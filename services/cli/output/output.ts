@@ -1,9 +1,9 @@
-import { csvLine } from '../../../shared/text/csv.js';
-import { type Column, formatRows, type Rows } from './columns.js';
-import { exitCodes } from '../exit-codes.js';
-import { List } from './list.js';
-import { printable, printableWithColours } from './printable.js';
-import { toJson } from './to-json.js';
+import { csvLine } from '../../../shared/text/csv.ts';
+import { type Column, formatRows, type Rows } from './columns.ts';
+import { exitCodes } from '../exit-codes.ts';
+import { List } from './list.ts';
+import { printable, printableWithColours } from './printable.ts';
+import { toJson } from './to-json.ts';
 
 /** Output formats. Only lists can be printed as CSV. */
 export const outputForms = ['table', 'json', 'csv'] as const;

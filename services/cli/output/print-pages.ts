@@ -1,5 +1,5 @@
-import type { Column } from './columns.js';
-import type { Output } from './output.js';
+import type { Column } from './columns.ts';
+import type { Output } from './output.ts';
 
 /** One page of a list. */
 export interface Page<T> {

@@ -1,9 +1,9 @@
-import { adviceFor } from '../../../shared/errors/force-advice.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { forceReasonsOf, labelOf, type PlanRow } from '../../../shared/rerun/plan.js';
-import { describeRow } from '../../../shared/rerun/plan-words.js';
-import { englishPlan } from '../../../shared/rerun/english-plan.js';
-import type { Output } from './output.js';
+import { adviceFor } from '../../../shared/errors/force-advice.ts';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { forceReasonsOf, labelOf, type PlanRow } from '../../../shared/rerun/plan.ts';
+import { describeRow } from '../../../shared/rerun/plan-words.ts';
+import { englishPlan } from '../../../shared/rerun/english-plan.ts';
+import type { Output } from './output.ts';
 
 /** Prints a plan to standard error, or the warnings if there is no plan. */
 export function printPlan(

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { formatRows } from './columns.js';
-import { formatRecord } from './output.js';
-import { printableWithColours } from './printable.js';
+import { formatRows } from './columns.ts';
+import { formatRecord } from './output.ts';
+import { printableWithColours } from './printable.ts';
 
 it('lets no text of a job move the cursor or rename the terminal', () => {
   const text = 'failed\r\u001b[2Kok\u001b]0;title\u0007\u009b';

@@ -1,4 +1,4 @@
-import type { Output } from './output.js';
+import type { Output } from './output.ts';
 
 /** Warns that an answer lacks the data of some trackers. */
 export function reportMissing(missing: readonly string[], output: Output): void {

@@ -1,4 +1,4 @@
-import { shellWord } from '../../../shared/text/shell-word.js';
+import { shellWord } from '../../../shared/text/shell-word.ts';
 
 interface Name {
   task_id: string;

@@ -1,12 +1,12 @@
-import { roughDuration } from '../../../shared/time/duration.js';
-import type { ValuesOf } from '../../../shared/config/settings.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import type { Attempt__Output } from '../../../shared/grpc/generated/lts/v1/Attempt.js';
-import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
-import type { runOptions } from '../options/common-options.js';
-import { shortName } from '../output/output.js';
-import type { Target } from '../target.js';
-import { UsageError } from '../usage-error.js';
+import { roughDuration } from '../../../shared/time/duration.ts';
+import type { ValuesOf } from '../../../shared/config/settings.ts';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import type { Attempt__Output } from '../../../shared/grpc/generated/lts/v1/Attempt.ts';
+import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.ts';
+import type { runOptions } from '../options/common-options.ts';
+import { shortName } from '../output/output.ts';
+import type { Target } from '../target.ts';
+import { UsageError } from '../usage-error.ts';
 
 /** Selector of one run: its id, its request id, or a task for its newest run. */
 export interface InstanceName {

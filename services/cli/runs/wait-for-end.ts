@@ -1,12 +1,12 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
-import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { type Clock, systemClock } from '../../../shared/time/clock.js';
-import type { ExitName } from '../exit-codes.js';
-import { hasEnded, readInstance, stateOf } from './instances.js';
-import type { Output } from '../output/output.js';
-import type { Target } from '../target.js';
-import { isNotForwardedYet, storedMessage, WaitReporter } from './wait-reporter.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.ts';
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import { type Clock, systemClock } from '../../../shared/time/clock.ts';
+import type { ExitName } from '../exit-codes.ts';
+import { hasEnded, readInstance, stateOf } from './instances.ts';
+import type { Output } from '../output/output.ts';
+import type { Target } from '../target.ts';
+import { isNotForwardedYet, storedMessage, WaitReporter } from './wait-reporter.ts';
 
 const firstPollMs = 50;
 const maxPollMs = 1_000;

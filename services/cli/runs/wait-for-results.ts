@@ -1,10 +1,10 @@
-import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { exitCodes, type ExitName } from '../exit-codes.js';
-import type { Output } from '../output/output.js';
-import type { Target } from '../target.js';
-import { UsageError } from '../usage-error.js';
-import { waitForEnd } from './wait-for-end.js';
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.ts';
+import { exitCodes, type ExitName } from '../exit-codes.ts';
+import type { Output } from '../output/output.ts';
+import type { Target } from '../target.ts';
+import { UsageError } from '../usage-error.ts';
+import { waitForEnd } from './wait-for-end.ts';
 
 /** Throws UsageError when `job` is a schedule, which has no end to wait for. */
 export function refuseSchedule(job: Job | undefined): void {

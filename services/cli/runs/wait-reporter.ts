@@ -1,7 +1,7 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import { type Output, shortName } from '../output/output.js';
-import type { Target } from '../target.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import { type Output, shortName } from '../output/output.ts';
+import type { Target } from '../target.ts';
 
 /** Delay before the first report, so that quick jobs print nothing. */
 const firstReportDelayMs = 2_000;

@@ -1,5 +1,5 @@
 import { constants, deflateRawSync } from 'node:zlib';
-import { patchOf } from './patch.js';
+import { patchOf } from './patch.ts';
 
 /** Minimum length of an answer for which a patch is worthwhile. */
 const minLengthForPatch = 4_096;

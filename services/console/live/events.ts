@@ -1,13 +1,13 @@
 import type { Context } from 'hono';
 import { streamSSE } from 'hono/streaming';
-import { toLtsError } from '../../../shared/errors/lts-error.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import { every } from '../../../shared/time/every.js';
-import type { Caller, Callers } from '../login/callers.js';
-import { type Answer, gzipHead, storedBlock } from './answer.js';
-import type { Prefetcher } from './prefetcher.js';
-import type { Polls } from './polls.js';
-import { readWatched } from './watched.js';
+import { toLtsError } from '../../../shared/errors/lts-error.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import { every } from '../../../shared/time/every.ts';
+import type { Caller, Callers } from '../login/callers.ts';
+import { type Answer, gzipHead, storedBlock } from './answer.ts';
+import type { Prefetcher } from './prefetcher.ts';
+import type { Polls } from './polls.ts';
+import { readWatched } from './watched.ts';
 
 /** Interval of keep-alive comments, because proxies close idle connections. */
 const keepAliveIntervalMs = 15_000;

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { type Patch, patched, patchOf } from './patch.js';
+import { type Patch, patched, patchOf } from './patch.ts';
 
 /** Few keys and values, so that two values mostly have something in common. */
 const { value } = fc.letrec((tie) => ({

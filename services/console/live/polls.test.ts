@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { VirtualClock } from '../../../test/kit/virtual-clock.js';
-import { Callers } from '../login/callers.js';
-import type { Gateway } from '../rpc/gateway.js';
-import { type UnaryMethod, unaryMethods } from '../../../shared/json-api/methods.js';
-import { Polls } from './polls.js';
+import { VirtualClock } from '../../../test/kit/virtual-clock.ts';
+import { Callers } from '../login/callers.ts';
+import type { Gateway } from '../rpc/gateway.ts';
+import { type UnaryMethod, unaryMethods } from '../../../shared/json-api/methods.ts';
+import { Polls } from './polls.ts';
 
 /** Watches a method whose calls take this long, and records when each of them begins. */
 async function watching(name: string, takesMs: number): Promise<{ polls: Polls; clock: VirtualClock; at: number[] }> {

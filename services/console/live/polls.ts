@@ -1,11 +1,11 @@
 import type { JsonValue } from '@bufbuild/protobuf';
-import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
-import type { Clock, Timer } from '../../../shared/time/clock.js';
-import { type Caller, mayCall } from '../login/callers.js';
-import { type Failure, toFailure } from '../../../shared/json-api/failure.js';
-import type { Gateway } from '../rpc/gateway.js';
-import type { UnaryMethod } from '../../../shared/json-api/methods.js';
-import { Answer } from './answer.js';
+import { LtsError, toLtsError } from '../../../shared/errors/lts-error.ts';
+import type { Clock, Timer } from '../../../shared/time/clock.ts';
+import { type Caller, mayCall } from '../login/callers.ts';
+import { type Failure, toFailure } from '../../../shared/json-api/failure.ts';
+import type { Gateway } from '../rpc/gateway.ts';
+import type { UnaryMethod } from '../../../shared/json-api/methods.ts';
+import { Answer } from './answer.ts';
 
 /** Result of one poll. */
 export type PollResult = { data: JsonValue } | { error: Failure };

@@ -1,8 +1,8 @@
-import type { Clock } from '../../../shared/time/clock.js';
-import type { Caller } from '../login/callers.js';
-import type { Answer } from './answer.js';
-import type { Polls } from './polls.js';
-import type { Watched } from './watched.js';
+import type { Clock } from '../../../shared/time/clock.ts';
+import type { Caller } from '../login/callers.ts';
+import type { Answer } from './answer.ts';
+import type { Polls } from './polls.ts';
+import type { Watched } from './watched.ts';
 
 /** Maximum pages that are remembered. */
 const maxRememberedPages = 500;

@@ -1,6 +1,6 @@
-import { rpcAt } from '../../../shared/access/rpc-table.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { type UnaryMethod, unaryMethods } from '../../../shared/json-api/methods.js';
+import { rpcAt } from '../../../shared/access/rpc-table.ts';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { type UnaryMethod, unaryMethods } from '../../../shared/json-api/methods.ts';
 
 /** Maximum number of calls that one page watches. */
 const maxWatchedCalls = 20;

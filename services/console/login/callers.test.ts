@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { Rights } from '../../../shared/access/rights.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { VirtualClock } from '../../../test/kit/virtual-clock.js';
-import type { Gateway } from '../rpc/gateway.js';
-import { type Caller, Callers, limitsOf, mayCall } from './callers.js';
+import { Rights } from '../../../shared/access/rights.ts';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { VirtualClock } from '../../../test/kit/virtual-clock.ts';
+import type { Gateway } from '../rpc/gateway.ts';
+import { type Caller, Callers, limitsOf, mayCall } from './callers.ts';
 
 const callerWith = (...grants: string[]): Caller => ({ name: 'anna', token: 't', rights: new Rights(grants), key: '' });
 const tokenWith = (claims: object): string =>

@@ -5,16 +5,16 @@ import {
   textsOf,
   timeIn,
   unverifiedClaims,
-} from '../../../shared/access/tokens/claims.js';
-import type { Provider } from '../../../shared/access/tokens/key-file.js';
-import { grantsOf, nameOf } from '../../../shared/access/tokens/provider-claims.js';
-import { Rights } from '../../../shared/access/rights.js';
-import type { Role } from '../../../shared/access/roles.js';
-import type { Rpc } from '../../../shared/access/rpc-row.js';
-import { rpcAt, rpcs, payloadRoles } from '../../../shared/access/rpc-table.js';
-import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import type { Gateway } from '../rpc/gateway.js';
+} from '../../../shared/access/tokens/claims.ts';
+import type { Provider } from '../../../shared/access/tokens/key-file.ts';
+import { grantsOf, nameOf } from '../../../shared/access/tokens/provider-claims.ts';
+import { Rights } from '../../../shared/access/rights.ts';
+import type { Role } from '../../../shared/access/roles.ts';
+import type { Rpc } from '../../../shared/access/rpc-row.ts';
+import { rpcAt, rpcs, payloadRoles } from '../../../shared/access/rpc-table.ts';
+import { LtsError, toLtsError } from '../../../shared/errors/lts-error.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import type { Gateway } from '../rpc/gateway.ts';
 
 /** An authenticated caller of the console. */
 export interface Caller {

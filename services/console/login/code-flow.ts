@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import * as client from 'openid-client';
-import type { Provider } from '../../../shared/access/tokens/key-file.js';
-import { messageOf } from '../../../shared/errors/lts-error.js';
+import type { Provider } from '../../../shared/access/tokens/key-file.ts';
+import { messageOf } from '../../../shared/errors/lts-error.ts';
 
 const requestTimeoutSeconds = 10;
 /** Allowed clock skew, the same as in the JobTracker. */

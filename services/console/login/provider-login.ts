@@ -2,14 +2,14 @@ import { type Context, Hono } from 'hono';
 import { deleteCookie, getCookie, setCookie } from 'hono/cookie';
 import type { CookieOptions } from 'hono/utils/cookie';
 import { z } from 'zod';
-import type { Provider } from '../../../shared/access/tokens/key-file.js';
-import { messageOf } from '../../../shared/errors/lts-error.js';
-import { LogThrottle } from '../../../shared/log/log-throttle.js';
-import type { Logger } from '../../../shared/log/logger.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import type { ConsoleConfig } from '../config.js';
-import type { CodeFlow } from './code-flow.js';
-import type { Sessions } from './session.js';
+import type { Provider } from '../../../shared/access/tokens/key-file.ts';
+import { messageOf } from '../../../shared/errors/lts-error.ts';
+import { LogThrottle } from '../../../shared/log/log-throttle.ts';
+import type { Logger } from '../../../shared/log/logger.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import type { ConsoleConfig } from '../config.ts';
+import type { CodeFlow } from './code-flow.ts';
+import type { Sessions } from './session.ts';
 
 export interface ProviderLoginDeps {
   providers: () => readonly Provider[];
@@ -54,7 +54,7 @@ export function providerLogin({ access = '', basePath }: ConsoleConfig, deps: Pr
   // Each read of keys.json creates new providers, so discovery runs at most once between reads.
   const flows = new WeakMap<Provider, CodeFlow>();
   const flowOf = async (name: string): Promise<CodeFlow> => {
-    const { CodeFlow: Flow } = await import('./code-flow.js');
+    const { CodeFlow: Flow } = await import('./code-flow.ts');
     const provider = offered().find((each) => each.name === name);
     if (provider === undefined) throw new Error('keys.json of the console has no such provider with a clientId');
     return flows.getOrInsertComputed(provider, () => new Flow(provider, access));

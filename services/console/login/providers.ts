@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { accessFiles } from '../../../shared/access/access-folder.js';
-import { fileWarning } from '../../../shared/access/access-warnings.js';
-import { type Provider, readKeyFile } from '../../../shared/access/tokens/key-file.js';
-import { LastGood } from '../../../shared/access/last-good.js';
-import { LogThrottle } from '../../../shared/log/log-throttle.js';
-import type { Logger } from '../../../shared/log/logger.js';
-import type { Clock } from '../../../shared/time/clock.js';
+import { accessFiles } from '../../../shared/access/access-folder.ts';
+import { fileWarning } from '../../../shared/access/access-warnings.ts';
+import { type Provider, readKeyFile } from '../../../shared/access/tokens/key-file.ts';
+import { LastGood } from '../../../shared/access/last-good.ts';
+import { LogThrottle } from '../../../shared/log/log-throttle.ts';
+import type { Logger } from '../../../shared/log/logger.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
 
 /**
  * Returns a function that reads the identity providers from keys.json, which is optional for the console. Throws

@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { BlockList, isIP } from 'node:net';
 import type { Context } from 'hono';
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
 
 const loopback = ['127.0.0.0/8', '::1'];
 

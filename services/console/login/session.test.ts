@@ -1,11 +1,11 @@
 import { beforeEach, expect, it } from 'vitest';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { contract } from '../../../shared/grpc/contract.js';
-import { VirtualClock } from '../../../test/kit/virtual-clock.js';
-import type { Gateway } from '../rpc/gateway.js';
-import { Callers } from './callers.js';
-import { Proxies } from './proxies.js';
-import { Sessions } from './session.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { contract } from '../../../shared/grpc/contract.ts';
+import { VirtualClock } from '../../../test/kit/virtual-clock.ts';
+import type { Gateway } from '../rpc/gateway.ts';
+import { Callers } from './callers.ts';
+import { Proxies } from './proxies.ts';
+import { Sessions } from './session.ts';
 
 const hour = 3_600_000;
 const firefox = 'Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0';

@@ -1,15 +1,15 @@
 import type { JsonValue } from '@bufbuild/protobuf';
 import { type Context, Hono } from 'hono';
 import { bodyLimit } from 'hono/body-limit';
-import { providerIn } from '../../../shared/access/tokens/provider-claims.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import { type Gateway, loginPath } from '../rpc/gateway.js';
-import { unaryMethods } from '../../../shared/json-api/methods.js';
-import { kindViewsFor } from '../catalog.js';
-import { type Caller, type Callers, limitsOf } from './callers.js';
-import type { Proxies } from './proxies.js';
-import { TokenCookie } from './token-cookie.js';
+import { providerIn } from '../../../shared/access/tokens/provider-claims.ts';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import { type Gateway, loginPath } from '../rpc/gateway.ts';
+import { unaryMethods } from '../../../shared/json-api/methods.ts';
+import { kindViewsFor } from '../catalog.ts';
+import { type Caller, type Callers, limitsOf } from './callers.ts';
+import type { Proxies } from './proxies.ts';
+import { TokenCookie } from './token-cookie.ts';
 
 const maxLoginBytes = 65_536;
 

@@ -1,8 +1,8 @@
 import type { Context } from 'hono';
 import { deleteCookie, getCookie, setCookie } from 'hono/cookie';
 import type { CookieOptions } from 'hono/utils/cookie';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { sessionIdleTimeoutMs } from './callers.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { sessionIdleTimeoutMs } from './callers.ts';
 
 /** Maximum length of one cookie. Browsers silently drop a cookie of more than 4,096 bytes. */
 const maxPieceLength = 3_900;

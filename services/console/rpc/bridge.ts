@@ -1,11 +1,11 @@
 import type { Hono } from 'hono';
-import { isChange } from '../../../shared/access/rpc-row.js';
-import { rpcAt } from '../../../shared/access/rpc-table.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { parseRequest } from '../../../shared/json-api/parse-request.js';
-import { limited, readContentType, unaryRoutes } from '../../../shared/json-api/routes.js';
-import type { Sessions } from '../login/session.js';
-import type { Gateway } from './gateway.js';
+import { isChange } from '../../../shared/access/rpc-row.ts';
+import { rpcAt } from '../../../shared/access/rpc-table.ts';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { parseRequest } from '../../../shared/json-api/parse-request.ts';
+import { limited, readContentType, unaryRoutes } from '../../../shared/json-api/routes.ts';
+import type { Sessions } from '../login/session.ts';
+import type { Gateway } from './gateway.ts';
 
 /** Method that is refused for cookie sessions, because it would reveal the HttpOnly token to scripts. */
 const renewPath = '/lts.v1.UserService/RenewSession';
@@ -29,7 +29,7 @@ export function bridge(gateway: Gateway, sessions: Sessions, onChange: () => voi
   app.post('/job-yaml', limited, async (context) => {
     await sessions.callerOf(context);
     readContentType(context);
-    const { jobYaml } = await import('./job-yaml.js');
+    const { jobYaml } = await import('./job-yaml.ts');
     return context.json({ yaml: jobYaml(parseRequest(await context.req.text())) });
   });
   return app;

@@ -1,16 +1,16 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Client, Metadata } from '@grpc/grpc-js';
-import { accessFiles } from '../../../shared/access/access-folder.js';
-import { OwnToken } from '../../../shared/access/tokens/own-token.js';
-import { nameAddress } from '../../../shared/access/passed-caller.js';
-import { rpcAt } from '../../../shared/access/rpc-table.js';
-import { fromGrpcError } from '../../../shared/errors/grpc-status.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { openForwardingClient } from '../../../shared/grpc/channel.js';
-import { ConnectionPool } from '../../../shared/grpc/connection-pool.js';
-import { cancelledBy } from '../../../shared/grpc/unary-call.js';
-import type { Clock } from '../../../shared/time/clock.js';
+import { accessFiles } from '../../../shared/access/access-folder.ts';
+import { OwnToken } from '../../../shared/access/tokens/own-token.ts';
+import { nameAddress } from '../../../shared/access/passed-caller.ts';
+import { rpcAt } from '../../../shared/access/rpc-table.ts';
+import { fromGrpcError } from '../../../shared/errors/grpc-status.ts';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { openForwardingClient } from '../../../shared/grpc/channel.ts';
+import { ConnectionPool } from '../../../shared/grpc/connection-pool.ts';
+import { cancelledBy } from '../../../shared/grpc/unary-call.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
 
 export interface CallOptions {
   /** Token of the calling user or program. The gateway checks its roles. */

@@ -1,8 +1,8 @@
-import { plainJob } from '../../../shared/definitions/plain-fields.js';
-import { yamlOf } from '../../../shared/definitions/yaml-text.js';
-import { contract } from '../../../shared/grpc/contract.js';
-import { fieldsWhere } from '../../../shared/job/job-fields.js';
-import { unaryMethods } from '../../../shared/json-api/methods.js';
+import { plainJob } from '../../../shared/definitions/plain-fields.ts';
+import { yamlOf } from '../../../shared/definitions/yaml-text.ts';
+import { contract } from '../../../shared/grpc/contract.ts';
+import { fieldsWhere } from '../../../shared/job/job-fields.ts';
+import { unaryMethods } from '../../../shared/json-api/methods.ts';
 
 const { path, requestDeserialize } = contract.JobService.service.SubmitJob;
 const schedulerFields: readonly string[] = fieldsWhere(({ writer }) => writer !== 'anyone');

@@ -1,10 +1,10 @@
 import { useSignalEffect } from '@preact/signals';
 import type { JSX } from 'preact';
-import { escapeInvisible } from './format.js';
-import { Frame } from './components/frame.js';
-import { GlobalSearch } from './components/global-search.js';
-import { KeyHelp } from './components/keys.js';
-import { Notices } from './components/notice.js';
+import { escapeInvisible } from './format.ts';
+import { Frame } from './components/frame.tsx';
+import { GlobalSearch } from './components/global-search.tsx';
+import { KeyHelp } from './components/keys.tsx';
+import { Notices } from './components/notice.tsx';
 import {
   WithAlerts,
   WithAudit,
@@ -20,15 +20,15 @@ import {
   WithSchedules,
   WithSettings,
   WithTypes,
-} from './components/on-demand.js';
-import { ConfirmHost } from './components/dialog.js';
-import { Home } from './pages/home.js';
-import { Login } from './pages/login.js';
-import { UnknownFilter, unknownFilter } from './pages/unknown-filter.js';
-import { fromSegment, route } from './state/address.js';
-import { preferences } from './state/preferences.js';
-import { session } from './state/session.js';
-import { t } from './texts/texts.js';
+} from './components/on-demand.tsx';
+import { ConfirmHost } from './components/dialog.tsx';
+import { Home } from './pages/home.tsx';
+import { Login } from './pages/login.tsx';
+import { UnknownFilter, unknownFilter } from './pages/unknown-filter.tsx';
+import { fromSegment, route } from './state/address.ts';
+import { preferences } from './state/preferences.ts';
+import { session } from './state/session.ts';
+import { t } from './texts/texts.ts';
 
 /** Returns the page for a path, with its title. */
 function pageAt(path: string): { title: string; page: JSX.Element } {

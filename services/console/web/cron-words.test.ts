@@ -1,7 +1,7 @@
 import { beforeAll, expect, it } from 'vitest';
-import { cron, type CronSpec } from '../../../shared/schedule/cron.js';
-import { cronInWords } from './cron-words.js';
-import { loadTexts } from './texts/texts.js';
+import { cron, type CronSpec } from '../../../shared/schedule/cron.ts';
+import { cronInWords } from './cron-words.ts';
+import { loadTexts } from './texts/texts.ts';
 
 beforeAll(() => loadTexts('en'));
 

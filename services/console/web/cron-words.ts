@@ -1,19 +1,19 @@
 import cronstrue from 'cronstrue';
 import 'cronstrue/locales/zh_CN.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
 import {
   type CronDialect,
   type DefiniteDialect,
   dialectOf,
   splitFields,
-} from '../../../shared/schedule/cron-dialect.js';
-import type { Refuse } from '../../../shared/schedule/cron-fields.js';
-import { dayNames, type FieldSpec, parseField } from '../../../shared/schedule/field-parser.js';
-import { isNever, isReboot } from '../../../shared/schedule/never.js';
-import { quartzGrammar, quartzSpecs } from '../../../shared/schedule/quartz-cron.js';
-import { unixGrammar, unixSpecs } from '../../../shared/schedule/unix-cron.js';
-import { t } from './texts/texts.js';
-import { splitExpressions } from '../../../shared/schedule/lists/cron-list.js';
+} from '../../../shared/schedule/cron-dialect.ts';
+import type { Refuse } from '../../../shared/schedule/cron-fields.ts';
+import { dayNames, type FieldSpec, parseField } from '../../../shared/schedule/field-parser.ts';
+import { isNever, isReboot } from '../../../shared/schedule/never.ts';
+import { quartzGrammar, quartzSpecs } from '../../../shared/schedule/quartz-cron.ts';
+import { unixGrammar, unixSpecs } from '../../../shared/schedule/unix-cron.ts';
+import { t } from './texts/texts.ts';
+import { splitExpressions } from '../../../shared/schedule/lists/cron-list.ts';
 
 const macros = { '@hourly': '0 * * * *', '@daily': '0 0 * * *', '@midnight': '0 0 * * *' } as Record<string, string>;
 const refuse: Refuse = (part) => new LtsError('CRON_INVALID', part);

@@ -1,9 +1,9 @@
-import { cronDialects } from '../../../shared/schedule/cron-dialect.js';
-import { spreadOf } from '../../../shared/schedule/spread.js';
-import { cronInWords } from './cron-words.js';
-import { formatDuration } from './format.js';
-import { type Job, num } from './state/calls.js';
-import { t } from './texts/texts.js';
+import { cronDialects } from '../../../shared/schedule/cron-dialect.ts';
+import { spreadOf } from '../../../shared/schedule/spread.ts';
+import { cronInWords } from './cron-words.ts';
+import { formatDuration } from './format.ts';
+import { type Job, num } from './state/calls.ts';
+import { t } from './texts/texts.ts';
 
 /** Describes when a schedule fires: in words, or as the raw expression if that cannot be read. */
 export function firesWhen(job: Job): { text: string; isCode: boolean } {

@@ -1,6 +1,6 @@
-import { preferences } from './state/preferences.js';
-import { now } from './state/time.js';
-import { t } from './texts/texts.js';
+import { preferences } from './state/preferences.ts';
+import { now } from './state/time.ts';
+import { t } from './texts/texts.ts';
 
 const formats = new Map<string, Intl.DateTimeFormat>();
 

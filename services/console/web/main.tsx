@@ -1,15 +1,15 @@
 import { options, render } from 'preact';
-import { App } from './app.js';
-import { escapeInvisible } from './format.js';
-import { listenToKeys } from './components/keys.js';
-import { followLinks } from './state/address.js';
-import { send } from './state/call.js';
-import { loadPrefetched } from './state/live.js';
-import { loadNamespace } from './state/namespace.js';
-import { preferences } from './state/preferences.js';
-import { renewOnActivity, type Session, session } from './state/session.js';
-import { followClock } from './state/time.js';
-import { loadTexts } from './texts/texts.js';
+import { App } from './app.tsx';
+import { escapeInvisible } from './format.ts';
+import { listenToKeys } from './components/keys.tsx';
+import { followLinks } from './state/address.ts';
+import { send } from './state/call.ts';
+import { loadPrefetched } from './state/live.ts';
+import { loadNamespace } from './state/namespace.ts';
+import { preferences } from './state/preferences.ts';
+import { renewOnActivity, type Session, session } from './state/session.ts';
+import { followClock } from './state/time.ts';
+import { loadTexts } from './texts/texts.ts';
 import './style/main.css';
 
 /** Loads the session. If the console does not answer, the pages show the error. */

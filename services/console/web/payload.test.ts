@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { prettyJson } from './payload.js';
+import { prettyJson } from './payload.ts';
 
 it('lays JSON out as JSON.stringify does', () => {
   const value = { 'a,:{': ['x "y" \\', {}, [], { b: null }], c: -1.5 };

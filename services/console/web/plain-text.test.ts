@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { inPlainWords } from './plain-text.js';
+import { inPlainWords } from './plain-text.ts';
 
 it.each([
   [

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { toChoice, toRoles } from './rights.js';
+import { toChoice, toRoles } from './rights.ts';
 
 it.each([
   [['read'], 'viewer', ''],

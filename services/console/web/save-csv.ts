@@ -1,9 +1,9 @@
-import { csvLine } from '../../../shared/text/csv.js';
-import { type Method, type Request, type Response } from './state/calls.js';
-import { call } from './state/call.js';
-import { t } from './texts/texts.js';
-import { errorText } from './components/dialog.js';
-import { notify } from './components/notice.js';
+import { csvLine } from '../../../shared/text/csv.ts';
+import { type Method, type Request, type Response } from './state/calls.ts';
+import { call } from './state/call.ts';
+import { t } from './texts/texts.ts';
+import { errorText } from './components/dialog.tsx';
+import { notify } from './components/notice.tsx';
 
 /** Maximum number of rows in a file. */
 const maxRows = 100_000;

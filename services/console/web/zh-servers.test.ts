@@ -1,10 +1,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
-import { packageRoot } from '../../../shared/package-root.js';
-import { enHealth } from './texts/en-health.js';
-import { messagePatterns, runMessage } from './texts/zh-servers.js';
+import { builtInTypes } from '../../../shared/job/built-in-jobs.ts';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { enHealth } from './texts/en-health.ts';
+import { messagePatterns, runMessage } from './texts/zh-servers.ts';
 
 it('translates only words that the servers and workers still write', () => {
   const source = ['services/job-tracker', 'services/task-tracker', 'shared/job']

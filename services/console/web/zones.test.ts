@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest';
-import { parseWallTime } from './zones.js';
+import { parseWallTime } from './zones.ts';
 
-vi.mock('./state/preferences.js', () => ({ preferences: { value: { language: 'en' } } }));
+vi.mock('./state/preferences.ts', () => ({ preferences: { value: { language: 'en' } } }));
 
 it.each([
   ['2026-03-29T01:30', '2026-03-29T00:30Z'],

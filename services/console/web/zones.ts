@@ -1,5 +1,5 @@
-import type { Job } from './state/calls.js';
-import { preferences } from './state/preferences.js';
+import type { Job } from './state/calls.ts';
+import { preferences } from './state/preferences.ts';
 
 const dayMs = 86_400_000;
 const browserZone = Intl.DateTimeFormat().resolvedOptions().timeZone;

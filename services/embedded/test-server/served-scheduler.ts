@@ -2,19 +2,19 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type Address, parseAddress } from '../../../shared/config/address.js';
-import type { Logger } from '../../../shared/log/logger.js';
-import { Started } from '../../../shared/started.js';
-import type { TestClock } from '../../../shared/time/test-clock.js';
-import { startJobClient } from '../../job-client/app.js';
-import { jobClientSettings } from '../../job-client/config.js';
-import { emptyOutbox } from '../../job-client/relay/app.js';
-import { startBuiltInRelay } from '../../standalone/app.js';
-import { settingsFor } from '../../standalone/config.js';
-import { startAgent } from '../../task-tracker/app.js';
-import { agentSettings } from '../../task-tracker/config.js';
-import { configOf } from '../settings.js';
-import { type PlayedScheduler, startTestScheduler } from '../test-scheduler.js';
+import { type Address, parseAddress } from '../../../shared/config/address.ts';
+import type { Logger } from '../../../shared/log/logger.ts';
+import { Started } from '../../../shared/started.ts';
+import type { TestClock } from '../../../shared/time/test-clock.ts';
+import { startJobClient } from '../../job-client/app.ts';
+import { jobClientSettings } from '../../job-client/config.ts';
+import { emptyOutbox } from '../../job-client/relay/app.ts';
+import { startBuiltInRelay } from '../../standalone/app.ts';
+import { settingsFor } from '../../standalone/config.ts';
+import { startAgent } from '../../task-tracker/app.ts';
+import { agentSettings } from '../../task-tracker/config.ts';
+import { configOf } from '../settings.ts';
+import { type PlayedScheduler, startTestScheduler } from '../test-scheduler.ts';
 
 /** The gateway's addresses. */
 export interface GatewayAddresses {

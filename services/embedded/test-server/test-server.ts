@@ -10,11 +10,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { z } from 'zod';
-import { LtsError, messageOf, toLtsError } from '../../../shared/errors/lts-error.js';
-import type { Duration } from '../../../shared/job/new-fields.js';
-import { createLogger } from '../../../shared/log/logger.js';
-import { TestClock } from '../../../shared/time/test-clock.js';
-import { type ServedScheduler, serveScheduler } from './served-scheduler.js';
+import { LtsError, messageOf, toLtsError } from '../../../shared/errors/lts-error.ts';
+import type { Duration } from '../../../shared/job/new-fields.ts';
+import { createLogger } from '../../../shared/log/logger.ts';
+import { TestClock } from '../../../shared/time/test-clock.ts';
+import { type ServedScheduler, serveScheduler } from './served-scheduler.ts';
 
 export interface TestServerOptions {
   now?: string | undefined;

@@ -1,15 +1,15 @@
 import type { Metadata } from '@grpc/grpc-js';
-import { groupIn, type Message } from '../../../shared/access/rpc-row.js';
-import { rpcNamed } from '../../../shared/access/rpc-table.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import type { RequestOf, ResponseOf, UnaryName } from '../../../shared/grpc/methods.js';
-import type { UnaryCall } from '../../../shared/grpc/unary-call.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import { callInNamespace } from '../../../shared/namespace/calls.js';
-import type { Cutoff } from './cutoff.js';
-import { isSureRefusal, isWorthRepeating, OwnerSearch, toCallError } from './owner-search.js';
-import type { Router } from './router.js';
-import type { TrackerClients } from './tracker-clients.js';
+import { groupIn, type Message } from '../../../shared/access/rpc-row.ts';
+import { rpcNamed } from '../../../shared/access/rpc-table.ts';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import type { RequestOf, ResponseOf, UnaryName } from '../../../shared/grpc/methods.ts';
+import type { UnaryCall } from '../../../shared/grpc/unary-call.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import { callInNamespace } from '../../../shared/namespace/calls.ts';
+import type { Cutoff } from './cutoff.ts';
+import { isSureRefusal, isWorthRepeating, OwnerSearch, toCallError } from './owner-search.ts';
+import type { Router } from './router.ts';
+import type { TrackerClients } from './tracker-clients.ts';
 
 export interface CallDeps {
   router: Router;

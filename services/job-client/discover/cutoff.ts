@@ -1,4 +1,4 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
 
 /** Ends the wait for calls at shutdown, however long their own timeouts are. */
 export class Cutoff {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { type Clock, systemClock } from '../../../shared/time/clock.js';
-import { OwnerSearch } from './owner-search.js';
-import type { Router } from './router.js';
+import { type Clock, systemClock } from '../../../shared/time/clock.ts';
+import { OwnerSearch } from './owner-search.ts';
+import type { Router } from './router.ts';
 
 /** Three trackers, of which the last one owns everything. */
 const router: Router = {

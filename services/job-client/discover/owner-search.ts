@@ -1,12 +1,12 @@
 import { status, type ServiceError } from '@grpc/grpc-js';
-import { connectionText } from '../../../shared/errors/connection-text.js';
-import { fromGrpcError, reasonKey } from '../../../shared/errors/grpc-status.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import type { Reason } from '../../../shared/errors/reasons.js';
-import { backoffMs } from '../../../shared/time/backoff.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import { proxyAnswer } from '../../../shared/errors/proxy-answer.js';
-import type { Router } from './router.js';
+import { connectionText } from '../../../shared/errors/connection-text.ts';
+import { fromGrpcError, reasonKey } from '../../../shared/errors/grpc-status.ts';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import type { Reason } from '../../../shared/errors/reasons.ts';
+import { backoffMs } from '../../../shared/time/backoff.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import { proxyAnswer } from '../../../shared/errors/proxy-answer.ts';
+import type { Router } from './router.ts';
 
 /** Reasons for which a retry, perhaps at another tracker, can help. The same ids make it safe. */
 const transientReasons = new Set<Reason>([

@@ -1,4 +1,4 @@
-import type { Subscription } from '../../../shared/registry/registry.js';
+import type { Subscription } from '../../../shared/registry/registry.ts';
 
 /** Routing table for calls. ClusterWatcher implements it. */
 export interface Router {

@@ -1,9 +1,9 @@
-import { formatAddress, parseAddress } from '../../../shared/config/address.js';
-import { ClusterWatcher } from '../../../shared/discovery/cluster-watcher.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import type { Logger } from '../../../shared/log/logger.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import { gatewayRouter, type Router } from './router.js';
+import { formatAddress, parseAddress } from '../../../shared/config/address.ts';
+import { ClusterWatcher } from '../../../shared/discovery/cluster-watcher.ts';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import type { Logger } from '../../../shared/log/logger.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import { gatewayRouter, type Router } from './router.ts';
 
 interface RouterOptions {
   trackers?: readonly string[] | undefined;

@@ -1,12 +1,12 @@
 import { Client, type ClientUnaryCall } from '@grpc/grpc-js';
-import { contract, rawContract } from '../../../shared/grpc/contract.js';
-import type { FeedbackServiceClient } from '../../../shared/grpc/generated/lts/v1/FeedbackService.js';
-import { openClient, openForwardingClient, openStreamClient } from '../../../shared/grpc/channel.js';
-import { ConnectionPool } from '../../../shared/grpc/connection-pool.js';
-import { answerOf, startCall, type UnaryCall } from '../../../shared/grpc/unary-call.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import { EndStream } from '../jobs/end-stream.js';
-import { SubmitStream } from '../submit/submit-stream.js';
+import { contract, rawContract } from '../../../shared/grpc/contract.ts';
+import type { FeedbackServiceClient } from '../../../shared/grpc/generated/lts/v1/FeedbackService.ts';
+import { openClient, openForwardingClient, openStreamClient } from '../../../shared/grpc/channel.ts';
+import { ConnectionPool } from '../../../shared/grpc/connection-pool.ts';
+import { answerOf, startCall, type UnaryCall } from '../../../shared/grpc/unary-call.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import { EndStream } from '../jobs/end-stream.ts';
+import { SubmitStream } from '../submit/submit-stream.ts';
 
 /** The gRPC clients of one address. Those for calls share a connection. */
 export interface ClientsOfTracker {

@@ -1,9 +1,9 @@
 /** Cancels, retries and erasures. They read the group of a run themselves, which also checks its namespace. */
-import { stepTimeoutMs } from '../../../shared/access/rpc-table.js';
-import type { ResponseOf } from '../../../shared/grpc/methods.js';
-import { inNamespace } from '../../../shared/namespace/names.js';
-import { type CallDeps, callOwner } from '../discover/call-owner.js';
-import type { Canceller } from '../submit/canceller.js';
+import { stepTimeoutMs } from '../../../shared/access/rpc-table.ts';
+import type { ResponseOf } from '../../../shared/grpc/methods.ts';
+import { inNamespace } from '../../../shared/namespace/names.ts';
+import { type CallDeps, callOwner } from '../discover/call-owner.ts';
+import type { Canceller } from '../submit/canceller.ts';
 import {
   checkErasure,
   checkJobName,
@@ -13,8 +13,8 @@ import {
   type RunErasure,
   type RunName,
   type RunRetry,
-} from './check-requests.js';
-import { readInstance } from './wait-for-end.js';
+} from './check-requests.ts';
+import { readInstance } from './wait-for-end.ts';
 
 export async function cancelRun(
   deps: CallDeps & { canceller: Canceller },

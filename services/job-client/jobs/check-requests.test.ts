@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { checkJobFilter, checkJobRetry, type JobRetry } from './check-requests.js';
+import { checkJobFilter, checkJobRetry, type JobRetry } from './check-requests.ts';
 
 describe('a request for retries', () => {
   it('selects jobs by the given fields', () => {

@@ -1,8 +1,8 @@
-import type { GetInstanceRequest } from '../../../shared/grpc/generated/lts/v1/GetInstanceRequest.js';
-import type { InstanceState } from '../../../shared/grpc/generated/lts/v1/InstanceState.js';
-import type { ListInstancesRequest } from '../../../shared/grpc/generated/lts/v1/ListInstancesRequest.js';
-import type { RetryJobsRequest } from '../../../shared/grpc/generated/lts/v1/RetryJobsRequest.js';
-import { groupCheck, instanceIdCheck, requestIdCheck, taskIdCheck } from '../../../shared/job/job-names.js';
+import type { GetInstanceRequest } from '../../../shared/grpc/generated/lts/v1/GetInstanceRequest.ts';
+import type { InstanceState } from '../../../shared/grpc/generated/lts/v1/InstanceState.ts';
+import type { ListInstancesRequest } from '../../../shared/grpc/generated/lts/v1/ListInstancesRequest.ts';
+import type { RetryJobsRequest } from '../../../shared/grpc/generated/lts/v1/RetryJobsRequest.ts';
+import { groupCheck, instanceIdCheck, requestIdCheck, taskIdCheck } from '../../../shared/job/job-names.ts';
 import {
   checkFields,
   type FieldCheck,
@@ -17,12 +17,12 @@ import {
   time,
   type Values,
   whole,
-} from '../../../shared/job/field-checks.js';
-import { failureStates, finalStates, runStates } from '../../../shared/job/run-states.js';
-import type { EnumName } from '../../../shared/job/new-job.js';
-import type { EraseJobsRequest } from '../../../shared/grpc/generated/lts/v1/EraseJobsRequest.js';
-import { listOf as listCheck } from '../../../shared/job/field-checks.js';
-import { nameCheck, searchText } from '../../../shared/job/names/name-rule.js';
+} from '../../../shared/job/field-checks.ts';
+import { failureStates, finalStates, runStates } from '../../../shared/job/run-states.ts';
+import type { EnumName } from '../../../shared/job/new-job.ts';
+import type { EraseJobsRequest } from '../../../shared/grpc/generated/lts/v1/EraseJobsRequest.ts';
+import { listOf as listCheck } from '../../../shared/job/field-checks.ts';
+import { nameCheck, searchText } from '../../../shared/job/names/name-rule.ts';
 
 type FinalName = (typeof finalStates)[number];
 type StateName = (typeof runStates)[number];

@@ -1,10 +1,10 @@
 import type { ClientDuplexStream } from '@grpc/grpc-js';
-import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
-import type { WatchEndsRequest } from '../../../shared/grpc/generated/lts/v1/WatchEndsRequest.js';
-import type { WatchEndsResponse__Output } from '../../../shared/grpc/generated/lts/v1/WatchEndsResponse.js';
-import { endsHeartbeatMs, maxRunsPerFrame } from '../../../shared/grpc/options.js';
-import type { Clock, Timer } from '../../../shared/time/clock.js';
-import { every } from '../../../shared/time/every.js';
+import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.ts';
+import type { WatchEndsRequest } from '../../../shared/grpc/generated/lts/v1/WatchEndsRequest.ts';
+import type { WatchEndsResponse__Output } from '../../../shared/grpc/generated/lts/v1/WatchEndsResponse.ts';
+import { endsHeartbeatMs, maxRunsPerFrame } from '../../../shared/grpc/options.ts';
+import type { Clock, Timer } from '../../../shared/time/clock.ts';
+import { every } from '../../../shared/time/every.ts';
 
 export type EndCall = ClientDuplexStream<WatchEndsRequest, WatchEndsResponse__Output>;
 

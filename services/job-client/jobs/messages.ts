@@ -1,18 +1,18 @@
-import type { RunMessage__Output } from '../../../shared/grpc/generated/lts/v1/RunMessage.js';
-import type { SendMessageRequest } from '../../../shared/grpc/generated/lts/v1/SendMessageRequest.js';
-import type { SendMessageResponse__Output } from '../../../shared/grpc/generated/lts/v1/SendMessageResponse.js';
-import { newId } from '../../../shared/ids.js';
-import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
-import type { JobInput } from '../../../shared/job/new-job.js';
-import { message, refuse } from '../../../shared/job/field-checks.js';
-import { withoutGenerated } from '../../../shared/job/library/typed-job.js';
-import { messageIdCheck } from '../../../shared/job/run-state.js';
-import { backoffMs } from '../../../shared/time/backoff.js';
-import { unreadMessages } from '../../../shared/workflow/unread-messages.js';
-import { type CallDeps, callOwner } from '../discover/call-owner.js';
-import { checkJobName, type RunName } from './check-requests.js';
-import { callTimeoutMs, signalRequest } from './signal-job.js';
-import { readInstance } from './wait-for-end.js';
+import type { RunMessage__Output } from '../../../shared/grpc/generated/lts/v1/RunMessage.ts';
+import type { SendMessageRequest } from '../../../shared/grpc/generated/lts/v1/SendMessageRequest.ts';
+import type { SendMessageResponse__Output } from '../../../shared/grpc/generated/lts/v1/SendMessageResponse.ts';
+import { newId } from '../../../shared/ids.ts';
+import { LtsError, toLtsError } from '../../../shared/errors/lts-error.ts';
+import type { JobInput } from '../../../shared/job/new-job.ts';
+import { message, refuse } from '../../../shared/job/field-checks.ts';
+import { withoutGenerated } from '../../../shared/job/library/typed-job.ts';
+import { messageIdCheck } from '../../../shared/job/run-state.ts';
+import { backoffMs } from '../../../shared/time/backoff.ts';
+import { unreadMessages } from '../../../shared/workflow/unread-messages.ts';
+import { type CallDeps, callOwner } from '../discover/call-owner.ts';
+import { checkJobName, type RunName } from './check-requests.ts';
+import { callTimeoutMs, signalRequest } from './signal-job.ts';
+import { readInstance } from './wait-for-end.ts';
 
 /** Options of a message. */
 export interface MessageOptions {

@@ -1,9 +1,9 @@
-import { toLtsError } from '../../../shared/errors/lts-error.js';
-import { type ReadLine, RunLogReader } from '../../../shared/log/run-log-reader.js';
-import { type CallDeps, callOwner } from '../discover/call-owner.js';
-import type { RunName } from './check-requests.js';
-import { findRun, runFinder } from './read-runs.js';
-import { isRetryable, readInstance } from './wait-for-end.js';
+import { toLtsError } from '../../../shared/errors/lts-error.ts';
+import { type ReadLine, RunLogReader } from '../../../shared/log/run-log-reader.ts';
+import { type CallDeps, callOwner } from '../discover/call-owner.ts';
+import type { RunName } from './check-requests.ts';
+import { findRun, runFinder } from './read-runs.ts';
+import { isRetryable, readInstance } from './wait-for-end.ts';
 
 /** A line of a run's log. */
 export interface LogLine extends Omit<ReadLine, 'cursor' | 'dropped'> {

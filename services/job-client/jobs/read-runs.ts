@@ -1,12 +1,12 @@
-import { toLtsError } from '../../../shared/errors/lts-error.js';
-import type { Attempt__Output } from '../../../shared/grpc/generated/lts/v1/Attempt.js';
-import type { ExplainInstanceResponse__Output } from '../../../shared/grpc/generated/lts/v1/ExplainInstanceResponse.js';
-import type { Queue__Output } from '../../../shared/grpc/generated/lts/v1/Queue.js';
-import { groupCheck } from '../../../shared/job/job-names.js';
-import { backoffMs } from '../../../shared/time/backoff.js';
-import { type CallDeps, callOwner } from '../discover/call-owner.js';
-import { checkJobName, type RunName } from './check-requests.js';
-import { type AwaitedRun, isRetryable, readInstance } from './wait-for-end.js';
+import { toLtsError } from '../../../shared/errors/lts-error.ts';
+import type { Attempt__Output } from '../../../shared/grpc/generated/lts/v1/Attempt.ts';
+import type { ExplainInstanceResponse__Output } from '../../../shared/grpc/generated/lts/v1/ExplainInstanceResponse.ts';
+import type { Queue__Output } from '../../../shared/grpc/generated/lts/v1/Queue.ts';
+import { groupCheck } from '../../../shared/job/job-names.ts';
+import { backoffMs } from '../../../shared/time/backoff.ts';
+import { type CallDeps, callOwner } from '../discover/call-owner.ts';
+import { checkJobName, type RunName } from './check-requests.ts';
+import { type AwaitedRun, isRetryable, readInstance } from './wait-for-end.ts';
 
 /** An attempt of a run. */
 export type Attempt = Attempt__Output;

@@ -1,15 +1,15 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { shareClass } from '../../../shared/errors/share-class.js';
-import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
-import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { isSchedule } from '../../../shared/job/check-schedule.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import type { JobInput } from '../../../shared/job/new-job.js';
-import type { Duration } from '../../../shared/job/new-fields.js';
-import { resultReader, type WithResultReader } from '../../../shared/job/library/typed-job.js';
-import { parseDuration } from '../../../shared/time/duration.js';
-import { newJobId } from '../submit/test-time.js';
-import { type AwaitedRun, type EndWaiter, unlessAborted } from './wait-for-end.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { shareClass } from '../../../shared/errors/share-class.ts';
+import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.ts';
+import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.ts';
+import { isSchedule } from '../../../shared/job/check-schedule.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import type { JobInput } from '../../../shared/job/new-job.ts';
+import type { Duration } from '../../../shared/job/new-fields.ts';
+import { resultReader, type WithResultReader } from '../../../shared/job/library/typed-job.ts';
+import { parseDuration } from '../../../shared/time/duration.ts';
+import { newJobId } from '../submit/test-time.ts';
+import { type AwaitedRun, type EndWaiter, unlessAborted } from './wait-for-end.ts';
 
 /** Options of `run` and `wait`. */
 export interface RunOptions {

@@ -1,9 +1,9 @@
-import { checkStateValue, signalNameCheck } from '../../../shared/job/run-state.js';
-import type { SignalJobRequest } from '../../../shared/grpc/generated/lts/v1/SignalJobRequest.js';
-import { plainJson } from '../../../shared/text/plain-json.js';
-import { type CallDeps, callOwner } from '../discover/call-owner.js';
-import { checkJobName, type RunName } from './check-requests.js';
-import { readInstance } from './wait-for-end.js';
+import { checkStateValue, signalNameCheck } from '../../../shared/job/run-state.ts';
+import type { SignalJobRequest } from '../../../shared/grpc/generated/lts/v1/SignalJobRequest.ts';
+import { plainJson } from '../../../shared/text/plain-json.ts';
+import { type CallDeps, callOwner } from '../discover/call-owner.ts';
+import { checkJobName, type RunName } from './check-requests.ts';
+import { readInstance } from './wait-for-end.ts';
 
 /** Timeout of the call. The tracker reads the live steps of a workflow for it. */
 export const callTimeoutMs = 10_000;

@@ -1,11 +1,11 @@
 import { EventEmitter } from 'node:events';
 import { status } from '@grpc/grpc-js';
 import { expect, it } from 'vitest';
-import type { WatchEndsRequest__Output } from '../../../shared/grpc/generated/lts/v1/WatchEndsRequest.js';
-import { VirtualClock } from '../../../test/kit/virtual-clock.js';
-import { gatewayRouter } from '../discover/router.js';
-import { EndStream } from './end-stream.js';
-import { EndWaiter } from './wait-for-end.js';
+import type { WatchEndsRequest__Output } from '../../../shared/grpc/generated/lts/v1/WatchEndsRequest.ts';
+import { VirtualClock } from '../../../test/kit/virtual-clock.ts';
+import { gatewayRouter } from '../discover/router.ts';
+import { EndStream } from './end-stream.ts';
+import { EndWaiter } from './wait-for-end.ts';
 
 /** A node that answers polls after 100 ms, and whose streams send only what a test emits. */
 class Node {

@@ -1,10 +1,10 @@
-import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
-import type { GetInstanceRequest } from '../../../shared/grpc/generated/lts/v1/GetInstanceRequest.js';
-import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
-import { groupInNamespace } from '../../../shared/namespace/groups.js';
-import { backoffMs } from '../../../shared/time/backoff.js';
-import { callOwner, type CallDeps } from '../discover/call-owner.js';
-import { isWorthRepeating } from '../discover/owner-search.js';
+import { LtsError, toLtsError } from '../../../shared/errors/lts-error.ts';
+import type { GetInstanceRequest } from '../../../shared/grpc/generated/lts/v1/GetInstanceRequest.ts';
+import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.ts';
+import { groupInNamespace } from '../../../shared/namespace/groups.ts';
+import { backoffMs } from '../../../shared/time/backoff.ts';
+import { callOwner, type CallDeps } from '../discover/call-owner.ts';
+import { isWorthRepeating } from '../discover/owner-search.ts';
 
 /** Timeout of one call, including the search for a tracker. */
 const callTimeoutMs = 10_000;

@@ -1,12 +1,12 @@
-import type { GroupLimits__Output } from '../../../shared/grpc/generated/lts/v1/GroupLimits.js';
-import type { KeyLimits__Output } from '../../../shared/grpc/generated/lts/v1/KeyLimits.js';
-import type { ListKeysRequest } from '../../../shared/grpc/generated/lts/v1/ListKeysRequest.js';
-import type { ListKeysResponse__Output } from '../../../shared/grpc/generated/lts/v1/ListKeysResponse.js';
-import { type FieldCheck, flag, type Values } from '../../../shared/job/field-checks.js';
-import { groupCheck, limitKeyCheck, requiredKeyCheck } from '../../../shared/job/job-names.js';
-import { groupLimitChecks, keyLimitChecks, noLimit } from '../../../shared/job/limit-fields.js';
-import { type CallDeps, callOwner } from '../discover/call-owner.js';
-import { checkRequest } from '../jobs/check-requests.js';
+import type { GroupLimits__Output } from '../../../shared/grpc/generated/lts/v1/GroupLimits.ts';
+import type { KeyLimits__Output } from '../../../shared/grpc/generated/lts/v1/KeyLimits.ts';
+import type { ListKeysRequest } from '../../../shared/grpc/generated/lts/v1/ListKeysRequest.ts';
+import type { ListKeysResponse__Output } from '../../../shared/grpc/generated/lts/v1/ListKeysResponse.ts';
+import { type FieldCheck, flag, type Values } from '../../../shared/job/field-checks.ts';
+import { groupCheck, limitKeyCheck, requiredKeyCheck } from '../../../shared/job/job-names.ts';
+import { groupLimitChecks, keyLimitChecks, noLimit } from '../../../shared/job/limit-fields.ts';
+import { type CallDeps, callOwner } from '../discover/call-owner.ts';
+import { checkRequest } from '../jobs/check-requests.ts';
 
 /** Changes to the limits of a group. An omitted field keeps its value, and null removes the limit. */
 export interface GroupLimitChange {

@@ -1,17 +1,17 @@
-import { checkCallerFolder } from '../../../shared/access/access-folder.js';
-import { formatAddress } from '../../../shared/config/address.js';
-import { accessFor, clockFor } from '../../../shared/grpc/in-process.js';
-import { openHealthSocket } from '../../../shared/health-socket/health-socket.js';
-import type { Logger } from '../../../shared/log/logger.js';
-import { Scrape } from '../../../shared/metrics/scrape.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { toRouter } from '../discover/to-router.js';
-import { addOutboxes } from '../metrics.js';
-import { wireClient } from '../wire-client.js';
-import type { RelayConfig } from './config.js';
-import { Database } from './database/database.js';
-import { DatabaseRelay } from './database-relay.js';
-import { findOutbox } from './tables.js';
+import { checkCallerFolder } from '../../../shared/access/access-folder.ts';
+import { formatAddress } from '../../../shared/config/address.ts';
+import { accessFor, clockFor } from '../../../shared/grpc/in-process.ts';
+import { openHealthSocket } from '../../../shared/health-socket/health-socket.ts';
+import type { Logger } from '../../../shared/log/logger.ts';
+import { Scrape } from '../../../shared/metrics/scrape.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { toRouter } from '../discover/to-router.ts';
+import { addOutboxes } from '../metrics.ts';
+import { wireClient } from '../wire-client.ts';
+import type { RelayConfig } from './config.ts';
+import { Database } from './database/database.ts';
+import { DatabaseRelay } from './database-relay.ts';
+import { findOutbox } from './tables.ts';
 
 export interface RelayOptions {
   url: string;

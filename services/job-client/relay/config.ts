@@ -1,9 +1,9 @@
-import { accessSetting } from '../../../shared/access/access-setting.js';
-import { address, list, path, secret, text } from '../../../shared/config/kinds.js';
-import { defineSettings, type SettingsOf } from '../../../shared/config/settings.js';
-import { addressForms, readAddress } from './database/address.js';
+import { accessSetting } from '../../../shared/access/access-setting.ts';
+import { address, list, path, secret, text } from '../../../shared/config/kinds.ts';
+import { defineSettings, type SettingsOf } from '../../../shared/config/settings.ts';
+import { addressForms, readAddress } from './database/address.ts';
 
-export { dialectsByName } from './database/address.js';
+export { dialectsByName } from './database/address.ts';
 
 const databaseUrl = secret({ word: 'url' });
 

@@ -1,18 +1,18 @@
-import type { GroupOf } from '../../../shared/access/submit-guard.js';
-import { messageOf, toLtsError } from '../../../shared/errors/lts-error.js';
-import { LogThrottle } from '../../../shared/log/log-throttle.js';
-import type { Logger } from '../../../shared/log/logger.js';
-import { systemClock, type Timer } from '../../../shared/time/clock.js';
-import { withDeadline } from '../../../shared/time/deadline.js';
-import { callOwner } from '../discover/call-owner.js';
-import type { OutboxRelay } from '../transactional/outbox-relay.js';
-import type { ClientDeps } from '../wire-client.js';
-import type { Database } from './database/database.js';
-import { requireLiveTable } from './live-table.js';
-import { countOldRows } from './old-outbox.js';
-import { restrictedTable } from './restricted-table.js';
-import { SubmitTable } from './submit-table.js';
-import { countRows, findOutbox } from './tables.js';
+import type { GroupOf } from '../../../shared/access/submit-guard.ts';
+import { messageOf, toLtsError } from '../../../shared/errors/lts-error.ts';
+import { LogThrottle } from '../../../shared/log/log-throttle.ts';
+import type { Logger } from '../../../shared/log/logger.ts';
+import { systemClock, type Timer } from '../../../shared/time/clock.ts';
+import { withDeadline } from '../../../shared/time/deadline.ts';
+import { callOwner } from '../discover/call-owner.ts';
+import type { OutboxRelay } from '../transactional/outbox-relay.ts';
+import type { ClientDeps } from '../wire-client.ts';
+import type { Database } from './database/database.ts';
+import { requireLiveTable } from './live-table.ts';
+import { countOldRows } from './old-outbox.ts';
+import { restrictedTable } from './restricted-table.ts';
+import { SubmitTable } from './submit-table.ts';
+import { countRows, findOutbox } from './tables.ts';
 
 const checkEveryMs = 10_000;
 /** Interval of the checks while they fail, as before the application has run its migrations. */

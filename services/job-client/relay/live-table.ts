@@ -1,7 +1,7 @@
 /* Checks that a connection reads the table into which the application inserts. A relay that only reads gets no error otherwise. */
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import type { Statements } from './database/connection.js';
-import { submitStatements } from './submit-sql.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import type { Statements } from './database/connection.ts';
+import { submitStatements } from './submit-sql.ts';
 
 /** The explanation of each result of the statement `flaw`. */
 const flaws: Readonly<Record<string, string>> = {

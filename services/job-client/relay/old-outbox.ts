@@ -1,9 +1,9 @@
 /* The table lts_outbox of releases up to 0.25.0. No relay submits its rows; `lts outbox move` brings them to lts_submit. */
-import { readSlowly } from '../../../shared/grpc/codecs/job-codec.js';
-import { counted } from '../../../shared/text/counted.js';
-import { jobText } from '../transactional/outbox-row.js';
-import type { Statements } from './database/connection.js';
-import { submitStatements } from './submit-sql.js';
+import { readSlowly } from '../../../shared/grpc/codecs/job-codec.ts';
+import { counted } from '../../../shared/text/counted.ts';
+import { jobText } from '../transactional/outbox-row.ts';
+import type { Statements } from './database/connection.ts';
+import { submitStatements } from './submit-sql.ts';
 
 interface OldRow {
   seq: number | string;

@@ -1,11 +1,11 @@
-import type { Caller } from '../../../shared/access/caller.js';
-import { Rights } from '../../../shared/access/rights.js';
-import { type GroupOf, submitErrors } from '../../../shared/access/submit-guard.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
-import { jobFieldRows } from '../../../shared/job/job-fields.js';
-import { setFields } from '../../../shared/job/job-tree.js';
-import type { RelayTable, WaitingRow } from '../transactional/relay-table.js';
+import type { Caller } from '../../../shared/access/caller.ts';
+import { Rights } from '../../../shared/access/rights.ts';
+import { type GroupOf, submitErrors } from '../../../shared/access/submit-guard.ts';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { readGivenFields } from '../../../shared/grpc/codecs/job-codec.ts';
+import { jobFieldRows } from '../../../shared/job/job-fields.ts';
+import { setFields } from '../../../shared/job/job-tree.ts';
+import type { RelayTable, WaitingRow } from '../transactional/relay-table.ts';
 
 const scriptRows = jobFieldRows.filter(([name]) => name === 'script');
 

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { encodeJob, readGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
-import { newId, timeOfId } from '../../../shared/ids.js';
-import { checkJob } from '../../../shared/job/check-job.js';
-import type { JobInput } from '../../../shared/job/new-job.js';
-import { outboxRow } from '../transactional/outbox-row.js';
-import { readRowJob, type StoredRow } from './row-job.js';
+import { encodeJob, readGivenFields } from '../../../shared/grpc/codecs/job-codec.ts';
+import { newId, timeOfId } from '../../../shared/ids.ts';
+import { checkJob } from '../../../shared/job/check-job.ts';
+import type { JobInput } from '../../../shared/job/new-job.ts';
+import { outboxRow } from '../transactional/outbox-row.ts';
+import { readRowJob, type StoredRow } from './row-job.ts';
 
 const insertedAt = 1_800_000_000_000;
 const stored = (job: string, more: Partial<StoredRow> = {}): StoredRow => ({

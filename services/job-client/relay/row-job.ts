@@ -1,15 +1,15 @@
-import { LtsError, messageOf } from '../../../shared/errors/lts-error.js';
-import { readGivenFields, withTriggerTime } from '../../../shared/grpc/codecs/job-codec.js';
-import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { derivedId, isId, timeOfId } from '../../../shared/ids.js';
-import { isSchedule } from '../../../shared/job/check-schedule.js';
-import { refuse } from '../../../shared/job/field-checks.js';
-import { expandJob } from '../../../shared/job/short/expand-job.js';
-import { encodeJsonJob } from '../../../shared/json-api/read-message.js';
-import { parseRequest } from '../../../shared/json-api/parse-request.js';
-import type { WaitingRow } from '../transactional/relay-table.js';
-import { maxJobBytes } from '../transactional/outbox-row.js';
-import { withSqlValues } from './sql-values.js';
+import { LtsError, messageOf } from '../../../shared/errors/lts-error.ts';
+import { readGivenFields, withTriggerTime } from '../../../shared/grpc/codecs/job-codec.ts';
+import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import { derivedId, isId, timeOfId } from '../../../shared/ids.ts';
+import { isSchedule } from '../../../shared/job/check-schedule.ts';
+import { refuse } from '../../../shared/job/field-checks.ts';
+import { expandJob } from '../../../shared/job/short/expand-job.ts';
+import { encodeJsonJob } from '../../../shared/json-api/read-message.ts';
+import { parseRequest } from '../../../shared/json-api/parse-request.ts';
+import type { WaitingRow } from '../transactional/relay-table.ts';
+import { maxJobBytes } from '../transactional/outbox-row.ts';
+import { withSqlValues } from './sql-values.ts';
 
 /** A row of lts_submit. Drivers return a `bigint` column as number or string. */
 export interface StoredRow {

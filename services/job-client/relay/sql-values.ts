@@ -1,6 +1,6 @@
 /* Takes the values of a job as SQL writes them into JSON, where a name is often a number, and a time has a fraction. */
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { ExactNumber, parseExactly } from '../../../shared/text/exact-json.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { ExactNumber, parseExactly } from '../../../shared/text/exact-json.ts';
 
 type Members = Record<string, unknown>;
 

@@ -3,7 +3,7 @@
  * parameters and names each once, in order, so that one line of any driver can run them all. A list is one parameter in
  * JSON, because databases limit the number of parameters.
  */
-import type { Dialect } from './database/address.js';
+import type { Dialect } from './database/address.ts';
 
 /** Time for which a relay is the only one that polls. */
 const leaseMs = 15_000;

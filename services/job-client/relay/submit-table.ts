@@ -1,19 +1,19 @@
-import type { Clock } from '../../../shared/time/clock.js';
-import { insertTime } from '../submit/test-time.js';
+import type { Clock } from '../../../shared/time/clock.ts';
+import { insertTime } from '../submit/test-time.ts';
 import {
   namesOf,
   type OutboxCounts,
   type RelayTable,
   type SkippedRows,
   type WaitingRow,
-} from '../transactional/relay-table.js';
-import type { RefusedRow } from '../transactional/types.js';
-import type { Statements } from './database/connection.js';
-import { requireAllRows, requireLiveTable } from './live-table.js';
-import { countOldRows } from './old-outbox.js';
-import { readRowJob, type StoredRow } from './row-job.js';
-import { maxErrorLength, type SubmitStatements, submitStatements } from './submit-sql.js';
-import { countRows } from './tables.js';
+} from '../transactional/relay-table.ts';
+import type { RefusedRow } from '../transactional/types.ts';
+import type { Statements } from './database/connection.ts';
+import { requireAllRows, requireLiveTable } from './live-table.ts';
+import { countOldRows } from './old-outbox.ts';
+import { readRowJob, type StoredRow } from './row-job.ts';
+import { maxErrorLength, type SubmitStatements, submitStatements } from './submit-sql.ts';
+import { countRows } from './tables.ts';
 
 type SubmitRow = WaitingRow & { stored: Pick<StoredRow, 'nonce' | 'instance_id'> };
 

@@ -1,12 +1,12 @@
 /** Finds, counts and resends the rows of an outbox. It needs no scheduler. */
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { newId } from '../../../shared/ids.js';
-import type { OutboxCounts } from '../transactional/relay-table.js';
-import { needsNewId } from '../transactional/send-rows.js';
-import type { Statements } from './database/connection.js';
-import type { Database } from './database/database.js';
-import { requireAllRows } from './live-table.js';
-import { submitStatements } from './submit-sql.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { newId } from '../../../shared/ids.ts';
+import type { OutboxCounts } from '../transactional/relay-table.ts';
+import { needsNewId } from '../transactional/send-rows.ts';
+import type { Statements } from './database/connection.ts';
+import type { Database } from './database/database.ts';
+import { requireAllRows } from './live-table.ts';
+import { submitStatements } from './submit-sql.ts';
 
 /** A row that stays in its table with an error. */
 export interface RefusedTableRow {

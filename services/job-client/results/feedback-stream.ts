@@ -1,20 +1,20 @@
 import type { ClientDuplexStream } from '@grpc/grpc-js';
-import { messageOf } from '../../../shared/errors/lts-error.js';
-import type { FeedbackFailure } from '../../../shared/grpc/generated/lts/v1/FeedbackFailure.js';
-import type { FeedbackHello } from '../../../shared/grpc/generated/lts/v1/FeedbackHello.js';
-import type { GroupMaster__Output } from '../../../shared/grpc/generated/lts/v1/GroupMaster.js';
-import type { JobResult__Output } from '../../../shared/grpc/generated/lts/v1/JobResult.js';
-import type { WatchFeedbackRequest } from '../../../shared/grpc/generated/lts/v1/WatchFeedbackRequest.js';
-import type { WatchFeedbackResponse__Output } from '../../../shared/grpc/generated/lts/v1/WatchFeedbackResponse.js';
-import { firstResponseTimeoutMs } from '../../../shared/grpc/options.js';
-import { StreamWriter } from '../../../shared/grpc/stream-writer.js';
-import type { Logger } from '../../../shared/log/logger.js';
-import { Outage } from '../../../shared/log/outage.js';
-import { backoffMs } from '../../../shared/time/backoff.js';
-import type { Clock, Timer } from '../../../shared/time/clock.js';
-import { Pacer } from '../../../shared/time/pacer.js';
-import { toCallError } from '../discover/owner-search.js';
-import type { TrackerClients } from '../discover/tracker-clients.js';
+import { messageOf } from '../../../shared/errors/lts-error.ts';
+import type { FeedbackFailure } from '../../../shared/grpc/generated/lts/v1/FeedbackFailure.ts';
+import type { FeedbackHello } from '../../../shared/grpc/generated/lts/v1/FeedbackHello.ts';
+import type { GroupMaster__Output } from '../../../shared/grpc/generated/lts/v1/GroupMaster.ts';
+import type { JobResult__Output } from '../../../shared/grpc/generated/lts/v1/JobResult.ts';
+import type { WatchFeedbackRequest } from '../../../shared/grpc/generated/lts/v1/WatchFeedbackRequest.ts';
+import type { WatchFeedbackResponse__Output } from '../../../shared/grpc/generated/lts/v1/WatchFeedbackResponse.ts';
+import { firstResponseTimeoutMs } from '../../../shared/grpc/options.ts';
+import { StreamWriter } from '../../../shared/grpc/stream-writer.ts';
+import type { Logger } from '../../../shared/log/logger.ts';
+import { Outage } from '../../../shared/log/outage.ts';
+import { backoffMs } from '../../../shared/time/backoff.ts';
+import type { Clock, Timer } from '../../../shared/time/clock.ts';
+import { Pacer } from '../../../shared/time/pacer.ts';
+import { toCallError } from '../discover/owner-search.ts';
+import type { TrackerClients } from '../discover/tracker-clients.ts';
 
 /** Delay and number of acks after which a frame is sent. */
 const batchWindowMs = 1;

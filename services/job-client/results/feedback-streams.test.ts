@@ -1,9 +1,9 @@
 import { EventEmitter } from 'node:events';
 import { describe, expect, it } from 'vitest';
-import { silentLogger } from '../../../shared/log/logger.js';
-import { settle, VirtualClock } from '../../../test/kit/virtual-clock.js';
-import type { TrackerClients } from '../discover/tracker-clients.js';
-import { FeedbackStreams } from './feedback-streams.js';
+import { silentLogger } from '../../../shared/log/logger.ts';
+import { settle, VirtualClock } from '../../../test/kit/virtual-clock.ts';
+import type { TrackerClients } from '../discover/tracker-clients.ts';
+import { FeedbackStreams } from './feedback-streams.ts';
 
 type Call = EventEmitter & { end: () => void; cancel: () => void };
 

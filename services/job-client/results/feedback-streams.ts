@@ -1,6 +1,6 @@
-import type { Subscription } from '../../../shared/registry/registry.js';
-import type { Router } from '../discover/router.js';
-import { FeedbackStream, type FeedbackStreamDeps } from './feedback-stream.js';
+import type { Subscription } from '../../../shared/registry/registry.ts';
+import type { Router } from '../discover/router.ts';
+import { FeedbackStream, type FeedbackStreamDeps } from './feedback-stream.ts';
 
 export interface ReceiverDeps extends FeedbackStreamDeps {
   router: Router;

@@ -2,8 +2,8 @@ import { spawn } from 'node:child_process';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
-import { eventually } from '../../../test/kit/eventually.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { eventually } from '../../../test/kit/eventually.ts';
 
 it.each(['gateway', 'trackers'])(
   'a program with onResult keeps running and reconnects while its %s cannot be reached',

@@ -1,9 +1,9 @@
-import { inCleanContext } from '../../../shared/clean-context.js';
-import { messageOf } from '../../../shared/errors/lts-error.js';
-import type { JobResult__Output } from '../../../shared/grpc/generated/lts/v1/JobResult.js';
-import type { Clock, Timer } from '../../../shared/time/clock.js';
-import type { FeedbackStream } from './feedback-stream.js';
-import { type ReceiverDeps, FeedbackStreams } from './feedback-streams.js';
+import { inCleanContext } from '../../../shared/clean-context.ts';
+import { messageOf } from '../../../shared/errors/lts-error.ts';
+import type { JobResult__Output } from '../../../shared/grpc/generated/lts/v1/JobResult.ts';
+import type { Clock, Timer } from '../../../shared/time/clock.ts';
+import type { FeedbackStream } from './feedback-stream.ts';
+import { type ReceiverDeps, FeedbackStreams } from './feedback-streams.ts';
 
 /** The final result of one job. Delivered at least once: `feedback_id` is the same at every delivery. */
 export type JobResult = JobResult__Output;

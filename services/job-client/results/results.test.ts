@@ -1,10 +1,10 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import type { JobResult } from '../../../shared/grpc/generated/lts/v1/JobResult.js';
-import { newId } from '../../../shared/ids.js';
-import { eventually } from '../../../test/kit/eventually.js';
-import { lastingPort } from '../../../test/kit/ports.js';
-import { FakeTrackerForClients } from '../../../test/kit/fake-tracker-for-clients.js';
-import { JobClient, type JobClientOptions } from '../index.js';
+import type { JobResult } from '../../../shared/grpc/generated/lts/v1/JobResult.ts';
+import { newId } from '../../../shared/ids.ts';
+import { eventually } from '../../../test/kit/eventually.ts';
+import { lastingPort } from '../../../test/kit/ports.ts';
+import { FakeTrackerForClients } from '../../../test/kit/fake-tracker-for-clients.ts';
+import { JobClient, type JobClientOptions } from '../index.ts';
 
 const trackers: FakeTrackerForClients[] = [];
 const clients: JobClient[] = [];

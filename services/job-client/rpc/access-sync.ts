@@ -5,22 +5,22 @@ import {
   type CallRecord,
   withOutcome,
   recordOf,
-} from '../../../shared/access/call-records.js';
-import { rpcAt } from '../../../shared/access/rpc-table.js';
-import type { SubmittedSchedule } from '../../../shared/access/schedule-submits.js';
-import type { TokenChecks } from '../../../shared/access/tokens/token-checks.js';
-import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
-import type { AuditEntry } from '../../../shared/grpc/generated/lts/v1/AuditEntry.js';
-import type { Authorize, CallEnd, IncomingCall } from '../../../shared/grpc/handlers.js';
-import { LogThrottle } from '../../../shared/log/log-throttle.js';
-import type { Logger } from '../../../shared/log/logger.js';
-import type { Subscription } from '../../../shared/registry/registry.js';
-import type { Timer } from '../../../shared/time/clock.js';
-import { withDeadline } from '../../../shared/time/deadline.js';
-import { every } from '../../../shared/time/every.js';
-import { type CallDeps, callOwner } from '../discover/call-owner.js';
-import { isWorkerCall } from './passed-metadata.js';
-import type { RevocationFile } from './revocation-file.js';
+} from '../../../shared/access/call-records.ts';
+import { rpcAt } from '../../../shared/access/rpc-table.ts';
+import type { SubmittedSchedule } from '../../../shared/access/schedule-submits.ts';
+import type { TokenChecks } from '../../../shared/access/tokens/token-checks.ts';
+import { LtsError, toLtsError } from '../../../shared/errors/lts-error.ts';
+import type { AuditEntry } from '../../../shared/grpc/generated/lts/v1/AuditEntry.ts';
+import type { Authorize, CallEnd, IncomingCall } from '../../../shared/grpc/handlers.ts';
+import { LogThrottle } from '../../../shared/log/log-throttle.ts';
+import type { Logger } from '../../../shared/log/logger.ts';
+import type { Subscription } from '../../../shared/registry/registry.ts';
+import type { Timer } from '../../../shared/time/clock.ts';
+import { withDeadline } from '../../../shared/time/deadline.ts';
+import { every } from '../../../shared/time/every.ts';
+import { type CallDeps, callOwner } from '../discover/call-owner.ts';
+import { isWorkerCall } from './passed-metadata.ts';
+import type { RevocationFile } from './revocation-file.ts';
 
 const syncIntervalMs = 15_000;
 const callTimeoutMs = 5_000;

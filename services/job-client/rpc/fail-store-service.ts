@@ -1,12 +1,12 @@
 import type { UntypedHandleCall } from '@grpc/grpc-js';
-import { invalidField } from '../../../shared/errors/lts-error.js';
-import type { FailStore } from '../../../shared/failstore/fail-store.js';
-import type { FailStoreEntry } from '../../../shared/grpc/generated/lts/v1/FailStoreEntry.js';
-import type { Handlers } from '../../../shared/grpc/handlers.js';
-import { unaryHandlers } from '../../../shared/grpc/unary-handlers.js';
-import { instanceOf, splitKey } from '../unsent/entries.js';
-import { queuePage } from '../../../shared/grpc/pages.js';
-import type { EntryInfo } from '../../../shared/failstore/entry.js';
+import { invalidField } from '../../../shared/errors/lts-error.ts';
+import type { FailStore } from '../../../shared/failstore/fail-store.ts';
+import type { FailStoreEntry } from '../../../shared/grpc/generated/lts/v1/FailStoreEntry.ts';
+import type { Handlers } from '../../../shared/grpc/handlers.ts';
+import { unaryHandlers } from '../../../shared/grpc/unary-handlers.ts';
+import { instanceOf, splitKey } from '../unsent/entries.ts';
+import { queuePage } from '../../../shared/grpc/pages.ts';
+import type { EntryInfo } from '../../../shared/failstore/entry.ts';
 
 /** Maximum ids per call. */
 const maxEntries = 1_000;

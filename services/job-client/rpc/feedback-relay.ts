@@ -1,20 +1,20 @@
 import type { ServerDuplexStream, UntypedHandleCall } from '@grpc/grpc-js';
-import { requireGroup } from '../../../shared/access/group-guard.js';
-import { invalidField, LtsError } from '../../../shared/errors/lts-error.js';
-import { requireReadable } from '../../../shared/grpc/contract.js';
-import type { FeedbackHello__Output } from '../../../shared/grpc/generated/lts/v1/FeedbackHello.js';
-import type { GroupMaster__Output } from '../../../shared/grpc/generated/lts/v1/GroupMaster.js';
-import type { JobResult__Output } from '../../../shared/grpc/generated/lts/v1/JobResult.js';
-import type { WatchFeedbackRequest__Output } from '../../../shared/grpc/generated/lts/v1/WatchFeedbackRequest.js';
-import type { WatchFeedbackResponse } from '../../../shared/grpc/generated/lts/v1/WatchFeedbackResponse.js';
-import { failStream, type Handlers } from '../../../shared/grpc/handlers.js';
-import { StreamWriter } from '../../../shared/grpc/stream-writer.js';
-import { MasterLease } from '../../../shared/master/master-lease.js';
-import type { Logger } from '../../../shared/log/logger.js';
-import { type CallDeps, callOwner } from '../discover/call-owner.js';
-import type { FeedbackStream } from '../results/feedback-stream.js';
-import { FeedbackStreams } from '../results/feedback-streams.js';
-import { groupForm } from '../../../shared/job/job-names.js';
+import { requireGroup } from '../../../shared/access/group-guard.ts';
+import { invalidField, LtsError } from '../../../shared/errors/lts-error.ts';
+import { requireReadable } from '../../../shared/grpc/contract.ts';
+import type { FeedbackHello__Output } from '../../../shared/grpc/generated/lts/v1/FeedbackHello.ts';
+import type { GroupMaster__Output } from '../../../shared/grpc/generated/lts/v1/GroupMaster.ts';
+import type { JobResult__Output } from '../../../shared/grpc/generated/lts/v1/JobResult.ts';
+import type { WatchFeedbackRequest__Output } from '../../../shared/grpc/generated/lts/v1/WatchFeedbackRequest.ts';
+import type { WatchFeedbackResponse } from '../../../shared/grpc/generated/lts/v1/WatchFeedbackResponse.ts';
+import { failStream, type Handlers } from '../../../shared/grpc/handlers.ts';
+import { StreamWriter } from '../../../shared/grpc/stream-writer.ts';
+import { MasterLease } from '../../../shared/master/master-lease.ts';
+import type { Logger } from '../../../shared/log/logger.ts';
+import { type CallDeps, callOwner } from '../discover/call-owner.ts';
+import type { FeedbackStream } from '../results/feedback-stream.ts';
+import { FeedbackStreams } from '../results/feedback-streams.ts';
+import { groupForm } from '../../../shared/job/job-names.ts';
 
 type Call = ServerDuplexStream<WatchFeedbackRequest__Output, WatchFeedbackResponse>;
 

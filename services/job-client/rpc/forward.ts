@@ -1,19 +1,19 @@
 import type { Server, UntypedHandleCall } from '@grpc/grpc-js';
-import { groupIn, isChange, type Message, type Rpc, textIn } from '../../../shared/access/rpc-row.js';
-import { maxWaitMs, mayWait, rpcs } from '../../../shared/access/rpc-table.js';
-import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
-import { quoted } from '../../../shared/errors/quoted.js';
-import { methodNamed, requireReadable } from '../../../shared/grpc/contract.js';
-import { callerLeft, type Handlers } from '../../../shared/grpc/handlers.js';
-import type { MethodName, ResponseOf, UnaryName } from '../../../shared/grpc/methods.js';
-import type { UnaryCall } from '../../../shared/grpc/unary-call.js';
-import { newId } from '../../../shared/ids.js';
-import { callAt, type CallDeps, pollOwner, sendToOwner } from '../discover/call-owner.js';
-import { mergeNodes, mergeQueues } from './merge-status.js';
-import { passedMetadata } from './passed-metadata.js';
-import type { FailStore } from '../../../shared/failstore/fail-store.js';
-import type { GatewayReports } from '../gateway-reports.js';
-import { cutOffProblem, failStoreProblems } from '../unsent/old-entries.js';
+import { groupIn, isChange, type Message, type Rpc, textIn } from '../../../shared/access/rpc-row.ts';
+import { maxWaitMs, mayWait, rpcs } from '../../../shared/access/rpc-table.ts';
+import { LtsError, toLtsError } from '../../../shared/errors/lts-error.ts';
+import { quoted } from '../../../shared/errors/quoted.ts';
+import { methodNamed, requireReadable } from '../../../shared/grpc/contract.ts';
+import { callerLeft, type Handlers } from '../../../shared/grpc/handlers.ts';
+import type { MethodName, ResponseOf, UnaryName } from '../../../shared/grpc/methods.ts';
+import type { UnaryCall } from '../../../shared/grpc/unary-call.ts';
+import { newId } from '../../../shared/ids.ts';
+import { callAt, type CallDeps, pollOwner, sendToOwner } from '../discover/call-owner.ts';
+import { mergeNodes, mergeQueues } from './merge-status.ts';
+import { passedMetadata } from './passed-metadata.ts';
+import type { FailStore } from '../../../shared/failstore/fail-store.ts';
+import type { GatewayReports } from '../gateway-reports.ts';
+import { cutOffProblem, failStoreProblems } from '../unsent/old-entries.ts';
 
 /*
  * Calls that the gateway passes on as bytes, by the routes of the table of RPCs. Requests are only read for where they

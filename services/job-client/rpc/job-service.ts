@@ -1,17 +1,17 @@
 import type { UntypedHandleCall } from '@grpc/grpc-js';
-import { stepTimeoutMs } from '../../../shared/access/rpc-table.js';
-import { sendToOwner } from '../discover/call-owner.js';
-import { type SubmittedSchedule, submittedSchedules } from '../../../shared/access/schedule-submits.js';
-import { invalidField } from '../../../shared/errors/lts-error.js';
-import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import type { ReceivedOf } from '../../../shared/grpc/methods.js';
-import type { SubmitStreams } from '../../../shared/grpc/submit-streams.js';
-import { callerLeft, type Handlers, type IncomingCall } from '../../../shared/grpc/handlers.js';
-import type { ClientDeps } from '../wire-client.js';
-import { fromBytes, type PendingJob } from '../submit/pending-job.js';
-import { refusedValue, ResultList } from '../submit/submitter.js';
-import { msUntil } from '../submit/test-time.js';
-import { isWorkerCall, passedMetadata } from './passed-metadata.js';
+import { stepTimeoutMs } from '../../../shared/access/rpc-table.ts';
+import { sendToOwner } from '../discover/call-owner.ts';
+import { type SubmittedSchedule, submittedSchedules } from '../../../shared/access/schedule-submits.ts';
+import { invalidField } from '../../../shared/errors/lts-error.ts';
+import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.ts';
+import type { ReceivedOf } from '../../../shared/grpc/methods.ts';
+import type { SubmitStreams } from '../../../shared/grpc/submit-streams.ts';
+import { callerLeft, type Handlers, type IncomingCall } from '../../../shared/grpc/handlers.ts';
+import type { ClientDeps } from '../wire-client.ts';
+import { fromBytes, type PendingJob } from '../submit/pending-job.ts';
+import { refusedValue, ResultList } from '../submit/submitter.ts';
+import { msUntil } from '../submit/test-time.ts';
+import { isWorkerCall, passedMetadata } from './passed-metadata.ts';
 
 const maxJobs = 1_000;
 

@@ -2,18 +2,18 @@ import { Metadata } from '@grpc/grpc-js';
 import { getRequestListener } from '@hono/node-server';
 import { getConnInfo } from '@hono/node-server/conninfo';
 import { type Context, Hono } from 'hono';
-import { LastGood } from '../../../shared/access/last-good.js';
-import type { ServerAccess } from '../../../shared/access/server-access.js';
-import type { Address } from '../../../shared/config/address.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import type { InProcessServer } from '../../../shared/grpc/in-process-server.js';
-import { announceAloneOverHttp } from '../../../shared/grpc/lone-server.js';
-import { maxMessageBytes } from '../../../shared/grpc/options.js';
-import { type HttpServer, serveHttp } from '../../../shared/http/serve-http.js';
-import { refuseCrossSite } from '../../../shared/json-api/guard.js';
-import { answerFailures, type HttpCall, unaryRoutes } from '../../../shared/json-api/routes.js';
-import type { Logger } from '../../../shared/log/logger.js';
-import type { Clock } from '../../../shared/time/clock.js';
+import { LastGood } from '../../../shared/access/last-good.ts';
+import type { ServerAccess } from '../../../shared/access/server-access.ts';
+import type { Address } from '../../../shared/config/address.ts';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import type { InProcessServer } from '../../../shared/grpc/in-process-server.ts';
+import { announceAloneOverHttp } from '../../../shared/grpc/lone-server.ts';
+import { maxMessageBytes } from '../../../shared/grpc/options.ts';
+import { type HttpServer, serveHttp } from '../../../shared/http/serve-http.ts';
+import { refuseCrossSite } from '../../../shared/json-api/guard.ts';
+import { answerFailures, type HttpCall, unaryRoutes } from '../../../shared/json-api/routes.ts';
+import type { Logger } from '../../../shared/log/logger.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
 
 export interface JsonApiDeps {
   /** The handlers of the gRPC port. They check, limit and audit each call, so the two ports cannot differ in that. */

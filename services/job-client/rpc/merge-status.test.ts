@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import type { Node__Output } from '../../../shared/grpc/generated/lts/v1/Node.js';
-import type { Queue__Output } from '../../../shared/grpc/generated/lts/v1/Queue.js';
-import { rpcs } from '../../../shared/access/rpc-table.js';
-import { merges } from './forward.js';
-import { mergeNodes, mergeQueues } from './merge-status.js';
+import type { Node__Output } from '../../../shared/grpc/generated/lts/v1/Node.ts';
+import type { Queue__Output } from '../../../shared/grpc/generated/lts/v1/Queue.ts';
+import { rpcs } from '../../../shared/access/rpc-table.ts';
+import { merges } from './forward.ts';
+import { mergeNodes, mergeQueues } from './merge-status.ts';
 
 const node = (
   kind: 'JOB_TRACKER' | 'TASK_TRACKER' | 'JOB_CLIENT',

@@ -1,5 +1,5 @@
-import type { Node__Output } from '../../../shared/grpc/generated/lts/v1/Node.js';
-import type { Queue__Output } from '../../../shared/grpc/generated/lts/v1/Queue.js';
+import type { Node__Output } from '../../../shared/grpc/generated/lts/v1/Node.ts';
+import type { Queue__Output } from '../../../shared/grpc/generated/lts/v1/Queue.ts';
 
 const absentStates = ['NODE_STATE_LOST', 'NODE_STATE_GONE'];
 const nodeKindOrder = ['NODE_KIND_JOB_TRACKER', 'NODE_KIND_TASK_TRACKER', 'NODE_KIND_JOB_CLIENT', 'NODE_KIND_GATEWAY'];

@@ -1,8 +1,8 @@
 import type { Metadata } from '@grpc/grpc-js';
-import { callerOf } from '../../../shared/access/caller.js';
-import { passCaller } from '../../../shared/access/passed-caller.js';
-import { rpcAt, serviceOf } from '../../../shared/access/rpc-table.js';
-import type { IncomingCall } from '../../../shared/grpc/handlers.js';
+import { callerOf } from '../../../shared/access/caller.ts';
+import { passCaller } from '../../../shared/access/passed-caller.ts';
+import { rpcAt, serviceOf } from '../../../shared/access/rpc-table.ts';
+import type { IncomingCall } from '../../../shared/grpc/handlers.ts';
 
 /** Headers that describe the caller's connection, not its call. */
 const connectionHeader = /^(:|grpc-|(host|te|content-type|content-length|connection|user-agent)$)/;

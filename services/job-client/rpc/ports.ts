@@ -1,13 +1,13 @@
 import type { Server } from '@grpc/grpc-js';
-import type { ServerAccess } from '../../../shared/access/server-access.js';
-import { InProcessServer } from '../../../shared/grpc/in-process-server.js';
-import { createServer, serveAt, shutDown } from '../../../shared/grpc/listen.js';
-import { announcingAlone } from '../../../shared/grpc/lone-server.js';
-import { addProtocolService } from '../../../shared/grpc/protocol-service.js';
-import type { HttpServer } from '../../../shared/http/serve-http.js';
-import type { Logger } from '../../../shared/log/logger.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import type { JobClientConfig } from '../config.js';
+import type { ServerAccess } from '../../../shared/access/server-access.ts';
+import { InProcessServer } from '../../../shared/grpc/in-process-server.ts';
+import { createServer, serveAt, shutDown } from '../../../shared/grpc/listen.ts';
+import { announcingAlone } from '../../../shared/grpc/lone-server.ts';
+import { addProtocolService } from '../../../shared/grpc/protocol-service.ts';
+import type { HttpServer } from '../../../shared/http/serve-http.ts';
+import type { Logger } from '../../../shared/log/logger.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import type { JobClientConfig } from '../config.ts';
 
 /** The gateway's ports for gRPC and for the JSON API. Both lead to the same handlers. */
 export class Ports {
@@ -41,7 +41,7 @@ export class Ports {
   /** Opens the ports, and returns the number of that for gRPC. Rejects with CONFIG_INVALID. */
   async open(config: JobClientConfig, access: ServerAccess | undefined): Promise<number> {
     if (config.httpListen !== 'none') {
-      const { serveJsonApi } = await import('./json-api.js');
+      const { serveJsonApi } = await import('./json-api.ts');
       const deps = {
         handlers: this.#handlers,
         access,

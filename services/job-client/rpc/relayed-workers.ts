@@ -1,11 +1,11 @@
 import type { Server, ServerWritableStream } from '@grpc/grpc-js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { contract, methodNamed } from '../../../shared/grpc/contract.js';
-import type { WatchClusterRequest__Output } from '../../../shared/grpc/generated/lts/v1/WatchClusterRequest.js';
-import type { WatchClusterResponse } from '../../../shared/grpc/generated/lts/v1/WatchClusterResponse.js';
-import { failStream, type Handlers, onEnd } from '../../../shared/grpc/handlers.js';
-import { every } from '../../../shared/time/every.js';
-import { type RelayDeps, sameBytes, type WorkerCall, WorkRelay } from './work-relay.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { contract, methodNamed } from '../../../shared/grpc/contract.ts';
+import type { WatchClusterRequest__Output } from '../../../shared/grpc/generated/lts/v1/WatchClusterRequest.ts';
+import type { WatchClusterResponse } from '../../../shared/grpc/generated/lts/v1/WatchClusterResponse.ts';
+import { failStream, type Handlers, onEnd } from '../../../shared/grpc/handlers.ts';
+import { every } from '../../../shared/time/every.ts';
+import { type RelayDeps, sameBytes, type WorkerCall, WorkRelay } from './work-relay.ts';
 
 type WatchCall = ServerWritableStream<WatchClusterRequest__Output, WatchClusterResponse>;
 

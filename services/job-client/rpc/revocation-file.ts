@@ -1,6 +1,6 @@
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { z } from 'zod';
-import type { Revocation } from '../../../shared/access/tokens/revocations.js';
+import type { Revocation } from '../../../shared/access/tokens/revocations.ts';
 
 const schema = z.array(z.object({ name: z.string(), tokenId: z.string(), revokedAt: z.number() }));
 

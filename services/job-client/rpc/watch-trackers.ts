@@ -1,8 +1,8 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
-import type { Watcher } from '../../../shared/grpc/result-streams.js';
-import { type CallDeps, noTrackerKnown } from '../discover/call-owner.js';
-import { toCallError } from '../discover/owner-search.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.ts';
+import type { Watcher } from '../../../shared/grpc/result-streams.ts';
+import { type CallDeps, noTrackerKnown } from '../discover/call-owner.ts';
+import { toCallError } from '../discover/owner-search.ts';
 
 /** Merges the results of a submit group from all live trackers. The watch fails when one of them comes or goes. */
 export async function watchTrackers({ router, clients }: CallDeps, group: string, watcher: Watcher): Promise<void> {

@@ -1,22 +1,22 @@
 import type { Writable } from 'node:stream';
 import { type ClientDuplexStream, Metadata, type ServerDuplexStream } from '@grpc/grpc-js';
-import { callerOf } from '../../../shared/access/caller.js';
-import { requireGroup } from '../../../shared/access/group-guard.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { quoted } from '../../../shared/errors/quoted.js';
-import { openForwardingClient } from '../../../shared/grpc/channel.js';
-import { methodNamed, requireReadable } from '../../../shared/grpc/contract.js';
-import type { WorkRequest__Output } from '../../../shared/grpc/generated/lts/v1/WorkRequest.js';
-import type { WorkResponse__Output } from '../../../shared/grpc/generated/lts/v1/WorkResponse.js';
-import { failStream, onEnd } from '../../../shared/grpc/handlers.js';
-import { helloTimeoutMs, relayKey } from '../../../shared/grpc/options.js';
-import { groupForm } from '../../../shared/job/job-names.js';
-import type { Logger } from '../../../shared/log/logger.js';
-import type { Subscription } from '../../../shared/registry/registry.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import { noTrackerKnown } from '../discover/call-owner.js';
-import { isTransient, OwnerSearch, toCallError } from '../discover/owner-search.js';
-import type { Router } from '../discover/router.js';
+import { callerOf } from '../../../shared/access/caller.ts';
+import { requireGroup } from '../../../shared/access/group-guard.ts';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { quoted } from '../../../shared/errors/quoted.ts';
+import { openForwardingClient } from '../../../shared/grpc/channel.ts';
+import { methodNamed, requireReadable } from '../../../shared/grpc/contract.ts';
+import type { WorkRequest__Output } from '../../../shared/grpc/generated/lts/v1/WorkRequest.ts';
+import type { WorkResponse__Output } from '../../../shared/grpc/generated/lts/v1/WorkResponse.ts';
+import { failStream, onEnd } from '../../../shared/grpc/handlers.ts';
+import { helloTimeoutMs, relayKey } from '../../../shared/grpc/options.ts';
+import { groupForm } from '../../../shared/job/job-names.ts';
+import type { Logger } from '../../../shared/log/logger.ts';
+import type { Subscription } from '../../../shared/registry/registry.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import { noTrackerKnown } from '../discover/call-owner.ts';
+import { isTransient, OwnerSearch, toCallError } from '../discover/owner-search.ts';
+import type { Router } from '../discover/router.ts';
 
 /*
  * Relays the stream of one worker to the owner of its group.

@@ -1,18 +1,18 @@
-import { failureHandler } from '../../../shared/catalog/failure-handler.js';
-import type { NewFailureHandler } from '../../../shared/definitions/failure.js';
-import type { FailureHandler } from '../../../shared/grpc/generated/lts/v1/FailureHandler.js';
-import { applyOwned, type DefinitionTarget } from '../../../shared/definitions/apply-owned.js';
-import { ownerCheck, revisionCheck } from '../../../shared/definitions/checks.js';
-import type { ApplyDefinitionsResponse__Output } from '../../../shared/grpc/generated/lts/v1/ApplyDefinitionsResponse.js';
-import type { DefinitionChange__Output } from '../../../shared/grpc/generated/lts/v1/DefinitionChange.js';
-import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { withEndlessRepeat } from '../../../shared/job/library/shorthands.js';
-import { checkJob } from '../../../shared/job/check-job.js';
-import { flag, listOf, message, refuse } from '../../../shared/job/field-checks.js';
-import type { JobInput } from '../../../shared/job/new-job.js';
-import { groupInNamespace, jobInNamespace } from '../../../shared/namespace/groups.js';
-import { delayOf } from '../../../shared/time/relative-time.js';
-import { type CallDeps, callOwner } from '../discover/call-owner.js';
+import { failureHandler } from '../../../shared/catalog/failure-handler.ts';
+import type { NewFailureHandler } from '../../../shared/definitions/failure.ts';
+import type { FailureHandler } from '../../../shared/grpc/generated/lts/v1/FailureHandler.ts';
+import { applyOwned, type DefinitionTarget } from '../../../shared/definitions/apply-owned.ts';
+import { ownerCheck, revisionCheck } from '../../../shared/definitions/checks.ts';
+import type { ApplyDefinitionsResponse__Output } from '../../../shared/grpc/generated/lts/v1/ApplyDefinitionsResponse.ts';
+import type { DefinitionChange__Output } from '../../../shared/grpc/generated/lts/v1/DefinitionChange.ts';
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import { withEndlessRepeat } from '../../../shared/job/library/shorthands.ts';
+import { checkJob } from '../../../shared/job/check-job.ts';
+import { flag, listOf, message, refuse } from '../../../shared/job/field-checks.ts';
+import type { JobInput } from '../../../shared/job/new-job.ts';
+import { groupInNamespace, jobInNamespace } from '../../../shared/namespace/groups.ts';
+import { delayOf } from '../../../shared/time/relative-time.ts';
+import { type CallDeps, callOwner } from '../discover/call-owner.ts';
 
 /** Everything that an application declares. */
 export interface Definitions {

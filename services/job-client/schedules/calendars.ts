@@ -1,12 +1,12 @@
-import { checkedEntry } from '../../../shared/catalog/entries.js';
-import { kindNamed } from '../../../shared/catalog/kinds.js';
-import type { Calendar } from '../../../shared/grpc/generated/lts/v1/Calendar.js';
-import type { PreviewCalendarResponse__Output } from '../../../shared/grpc/generated/lts/v1/PreviewCalendarResponse.js';
-import type { PutCatalogEntryResponse__Output } from '../../../shared/grpc/generated/lts/v1/PutCatalogEntryResponse.js';
-import type { RequestOf, ResponseOf, UnaryName } from '../../../shared/grpc/methods.js';
-import { calendarInNamespace } from '../../../shared/namespace/groups.js';
-import { inNamespace } from '../../../shared/namespace/names.js';
-import { type CallDeps, callOwner } from '../discover/call-owner.js';
+import { checkedEntry } from '../../../shared/catalog/entries.ts';
+import { kindNamed } from '../../../shared/catalog/kinds.ts';
+import type { Calendar } from '../../../shared/grpc/generated/lts/v1/Calendar.ts';
+import type { PreviewCalendarResponse__Output } from '../../../shared/grpc/generated/lts/v1/PreviewCalendarResponse.ts';
+import type { PutCatalogEntryResponse__Output } from '../../../shared/grpc/generated/lts/v1/PutCatalogEntryResponse.ts';
+import type { RequestOf, ResponseOf, UnaryName } from '../../../shared/grpc/methods.ts';
+import { calendarInNamespace } from '../../../shared/namespace/groups.ts';
+import { inNamespace } from '../../../shared/namespace/names.ts';
+import { type CallDeps, callOwner } from '../discover/call-owner.ts';
 
 /** A calendar with its name, as in a file for `lts apply`. */
 export interface NewCalendar extends Omit<Calendar, 'local'> {

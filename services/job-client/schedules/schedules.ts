@@ -1,21 +1,21 @@
-import type { DeleteScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/DeleteScheduleResponse.js';
-import { refuse } from '../../../shared/job/field-checks.js';
-import { timesOfPeriods } from '../../../shared/rerun/period-times.js';
-import type { ListSchedulesRequest } from '../../../shared/grpc/generated/lts/v1/ListSchedulesRequest.js';
-import type { ListSchedulesResponse__Output } from '../../../shared/grpc/generated/lts/v1/ListSchedulesResponse.js';
-import type { PreviewScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/PreviewScheduleResponse.js';
-import type { RestoreScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/RestoreScheduleResponse.js';
-import type { ResumeScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/ResumeScheduleResponse.js';
-import type { Schedule__Output } from '../../../shared/grpc/generated/lts/v1/Schedule.js';
-import type { SuspendScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/SuspendScheduleResponse.js';
-import type { TriggerScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/TriggerScheduleResponse.js';
-import type { RequestOf, ResponseOf, UnaryName } from '../../../shared/grpc/methods.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { newId } from '../../../shared/ids.js';
-import { checkDeclaredJobs, refuseDelay } from '../../../shared/definitions/checks.js';
-import type { PutScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/PutScheduleResponse.js';
-import { withEndlessRepeat } from '../../../shared/job/library/shorthands.js';
-import { checkJob, checkJobFields } from '../../../shared/job/check-job.js';
+import type { DeleteScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/DeleteScheduleResponse.ts';
+import { refuse } from '../../../shared/job/field-checks.ts';
+import { timesOfPeriods } from '../../../shared/rerun/period-times.ts';
+import type { ListSchedulesRequest } from '../../../shared/grpc/generated/lts/v1/ListSchedulesRequest.ts';
+import type { ListSchedulesResponse__Output } from '../../../shared/grpc/generated/lts/v1/ListSchedulesResponse.ts';
+import type { PreviewScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/PreviewScheduleResponse.ts';
+import type { RestoreScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/RestoreScheduleResponse.ts';
+import type { ResumeScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/ResumeScheduleResponse.ts';
+import type { Schedule__Output } from '../../../shared/grpc/generated/lts/v1/Schedule.ts';
+import type { SuspendScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/SuspendScheduleResponse.ts';
+import type { TriggerScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/TriggerScheduleResponse.ts';
+import type { RequestOf, ResponseOf, UnaryName } from '../../../shared/grpc/methods.ts';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { newId } from '../../../shared/ids.ts';
+import { checkDeclaredJobs, refuseDelay } from '../../../shared/definitions/checks.ts';
+import type { PutScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/PutScheduleResponse.ts';
+import { withEndlessRepeat } from '../../../shared/job/library/shorthands.ts';
+import { checkJob, checkJobFields } from '../../../shared/job/check-job.ts';
 import {
   checkBackfill,
   checkPreview,
@@ -23,15 +23,15 @@ import {
   checkScheduleName,
   checkTrigger,
   type ScheduleName,
-} from '../../../shared/job/check-schedule-request.js';
-import { backfillFailure, triggerFailure } from '../../../shared/errors/trigger-failure.js';
-import { type CallDeps, callOwner } from '../discover/call-owner.js';
-import type { CronReading, EnumName, JobInput } from '../../../shared/job/new-job.js';
-import type { BackfillScheduleRequest } from '../../../shared/grpc/generated/lts/v1/BackfillScheduleRequest.js';
-import type { BackfillScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/BackfillScheduleResponse.js';
-import { dryTrigger } from '../../../shared/rerun/dry-trigger.js';
-import { delayOf } from '../../../shared/time/relative-time.js';
-import { stepTimeoutMs } from '../../../shared/access/rpc-table.js';
+} from '../../../shared/job/check-schedule-request.ts';
+import { backfillFailure, triggerFailure } from '../../../shared/errors/trigger-failure.ts';
+import { type CallDeps, callOwner } from '../discover/call-owner.ts';
+import type { CronReading, EnumName, JobInput } from '../../../shared/job/new-job.ts';
+import type { BackfillScheduleRequest } from '../../../shared/grpc/generated/lts/v1/BackfillScheduleRequest.ts';
+import type { BackfillScheduleResponse__Output } from '../../../shared/grpc/generated/lts/v1/BackfillScheduleResponse.ts';
+import { dryTrigger } from '../../../shared/rerun/dry-trigger.ts';
+import { delayOf } from '../../../shared/time/relative-time.ts';
+import { stepTimeoutMs } from '../../../shared/access/rpc-table.ts';
 
 /** Filter and page of `schedules.list`. */
 export interface ScheduleFilter extends Omit<ListSchedulesRequest, 'state'> {

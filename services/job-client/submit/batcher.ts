@@ -1,5 +1,5 @@
-import type { Clock, Timer } from '../../../shared/time/clock.js';
-import type { PendingJob } from './pending-job.js';
+import type { Clock, Timer } from '../../../shared/time/clock.ts';
+import type { PendingJob } from './pending-job.ts';
 
 /** Options for batching single submits into calls. */
 export interface BatcherOptions {

@@ -1,12 +1,12 @@
 import type { Metadata } from '@grpc/grpc-js';
-import { invalidField, LtsError } from '../../../shared/errors/lts-error.js';
-import type { CancelJobRequest } from '../../../shared/grpc/generated/lts/v1/CancelJobRequest.js';
-import type { CancelJobResponse__Output } from '../../../shared/grpc/generated/lts/v1/CancelJobResponse.js';
-import { isId } from '../../../shared/ids.js';
-import { callOwner, type CallDeps } from '../discover/call-owner.js';
-import type { UnsentJobs } from '../unsent/unsent-jobs.js';
-import { groupForm, requestIdCheck } from '../../../shared/job/job-names.js';
-import { isTaskId } from '../../../shared/job/names/name-rule.js';
+import { invalidField, LtsError } from '../../../shared/errors/lts-error.ts';
+import type { CancelJobRequest } from '../../../shared/grpc/generated/lts/v1/CancelJobRequest.ts';
+import type { CancelJobResponse__Output } from '../../../shared/grpc/generated/lts/v1/CancelJobResponse.ts';
+import { isId } from '../../../shared/ids.ts';
+import { callOwner, type CallDeps } from '../discover/call-owner.ts';
+import type { UnsentJobs } from '../unsent/unsent-jobs.ts';
+import { groupForm, requestIdCheck } from '../../../shared/job/job-names.ts';
+import { isTaskId } from '../../../shared/job/names/name-rule.ts';
 
 /** Cancels jobs at the owner, or queues the cancel behind the job's entries in the FailStore. */
 export class Canceller {

@@ -1,4 +1,4 @@
-import type { PendingJob } from './pending-job.js';
+import type { PendingJob } from './pending-job.ts';
 
 /** The unanswered jobs of one order key. */
 interface Lane {

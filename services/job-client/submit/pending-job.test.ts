@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { newId } from '../../../shared/ids.js';
-import { fromBytes } from './pending-job.js';
+import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
+import { newId } from '../../../shared/ids.ts';
+import { fromBytes } from './pending-job.ts';
 
 const minimalJob = { task_id: 't', node_group: 'g' };
 const sink = { settle: (): void => undefined };

@@ -1,12 +1,12 @@
-import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { encodeJob, readGivenFields, withInstanceId } from '../../../shared/grpc/codecs/job-codec.js';
-import { newId } from '../../../shared/ids.js';
-import { checkJob } from '../../../shared/job/check-job.js';
-import type { AnyJob } from '../../../shared/job/job-field.js';
-import { readJob } from '../../../shared/job/read-job.js';
-import { unknownField } from '../../../shared/job/unknown-field.js';
-import { joinTrace, type TraceContext } from '../../../shared/trace/trace-context.js';
-import { jobInNamespace } from '../../../shared/namespace/groups.js';
+import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.ts';
+import { encodeJob, readGivenFields, withInstanceId } from '../../../shared/grpc/codecs/job-codec.ts';
+import { newId } from '../../../shared/ids.ts';
+import { checkJob } from '../../../shared/job/check-job.ts';
+import type { AnyJob } from '../../../shared/job/job-field.ts';
+import { readJob } from '../../../shared/job/read-job.ts';
+import { unknownField } from '../../../shared/job/unknown-field.ts';
+import { joinTrace, type TraceContext } from '../../../shared/trace/trace-context.ts';
+import { jobInNamespace } from '../../../shared/namespace/groups.ts';
 
 /** Receives the results of one submit call, by the index of each job. */
 export interface ResultSink {

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import type { CallDeps } from '../discover/call-owner.js';
-import type { PendingJob } from './pending-job.js';
-import { sendBatch } from './send-batch.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import type { CallDeps } from '../discover/call-owner.ts';
+import type { PendingJob } from './pending-job.ts';
+import { sendBatch } from './send-batch.ts';
 
 it('sends an answered job again only in front of an awaited job of its order key', async () => {
   const answered = new Set<number>();

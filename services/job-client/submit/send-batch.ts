@@ -1,13 +1,13 @@
 import { status } from '@grpc/grpc-js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { mayRepeat, type Reason, reasons } from '../../../shared/errors/reasons.js';
-import type { SubmitJobsResponse__Output } from '../../../shared/grpc/generated/lts/v1/SubmitJobsResponse.js';
-import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { rejectedResult } from '../../../shared/grpc/submit-refusal.js';
-import type { CallDeps } from '../discover/call-owner.js';
-import { isTransient, OwnerSearch, toCallError } from '../discover/owner-search.js';
-import { isAwaited, type PendingJob } from './pending-job.js';
-import { mayCallHaveStored, mayResultBeStored } from './unknown-outcome.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { mayRepeat, type Reason, reasons } from '../../../shared/errors/reasons.ts';
+import type { SubmitJobsResponse__Output } from '../../../shared/grpc/generated/lts/v1/SubmitJobsResponse.ts';
+import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.ts';
+import { rejectedResult } from '../../../shared/grpc/submit-refusal.ts';
+import type { CallDeps } from '../discover/call-owner.ts';
+import { isTransient, OwnerSearch, toCallError } from '../discover/owner-search.ts';
+import { isAwaited, type PendingJob } from './pending-job.ts';
+import { mayCallHaveStored, mayResultBeStored } from './unknown-outcome.ts';
 
 /** Jobs that no tracker accepted in time. Those with `mayBeStored` may have been accepted after all. */
 export interface Unsent {

@@ -1,8 +1,8 @@
-import { toLtsError } from '../../../shared/errors/lts-error.js';
-import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import type { Span, Tracer } from '../../../shared/trace/open-telemetry.js';
-import type { TraceContext } from '../../../shared/trace/trace-context.js';
-import type { JobInput } from '../../../shared/job/new-job.js';
+import { toLtsError } from '../../../shared/errors/lts-error.ts';
+import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.ts';
+import type { Span, Tracer } from '../../../shared/trace/open-telemetry.ts';
+import type { TraceContext } from '../../../shared/trace/trace-context.ts';
+import type { JobInput } from '../../../shared/job/new-job.ts';
 
 /** Starts a span `send GROUP` for one job or many. The jobs are not checked yet. */
 export function startSendSpan(tracer: Tracer, jobs: readonly (JobInput | undefined)[]): Span | undefined {

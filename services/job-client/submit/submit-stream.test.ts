@@ -1,18 +1,18 @@
 import { EventEmitter } from 'node:events';
 import { type Server, type ServiceDefinition, status } from '@grpc/grpc-js';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { reasonKey } from '../../../shared/errors/grpc-status.js';
-import { openClient } from '../../../shared/grpc/channel.js';
-import { rawContract } from '../../../shared/grpc/contract.js';
-import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { createHandlers } from '../../../shared/grpc/handlers.js';
-import { createServer, listen } from '../../../shared/grpc/listen.js';
-import { SubmitStreams } from '../../../shared/grpc/submit-streams.js';
-import { silentLogger } from '../../../shared/log/logger.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { VirtualClock } from '../../../test/kit/virtual-clock.js';
-import { SubmitStream } from './submit-stream.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { reasonKey } from '../../../shared/errors/grpc-status.ts';
+import { openClient } from '../../../shared/grpc/channel.ts';
+import { rawContract } from '../../../shared/grpc/contract.ts';
+import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.ts';
+import { createHandlers } from '../../../shared/grpc/handlers.ts';
+import { createServer, listen } from '../../../shared/grpc/listen.ts';
+import { SubmitStreams } from '../../../shared/grpc/submit-streams.ts';
+import { silentLogger } from '../../../shared/log/logger.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { VirtualClock } from '../../../test/kit/virtual-clock.ts';
+import { SubmitStream } from './submit-stream.ts';
 
 const undo: (() => void)[] = [];
 afterEach(() => {

@@ -1,14 +1,14 @@
 import type { Metadata } from '@grpc/grpc-js';
-import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
-import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { rejectedResult } from '../../../shared/grpc/submit-refusal.js';
-import type { Timer } from '../../../shared/time/clock.js';
-import type { CallDeps } from '../discover/call-owner.js';
-import type { UnsentJobs } from '../unsent/unsent-jobs.js';
-import { Batcher } from './batcher.js';
-import { KeyLanes } from './key-lanes.js';
-import { isAwaited, type PendingJob, type ResultSink } from './pending-job.js';
-import { rejected, sendBatch } from './send-batch.js';
+import { LtsError, toLtsError } from '../../../shared/errors/lts-error.ts';
+import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.ts';
+import { rejectedResult } from '../../../shared/grpc/submit-refusal.ts';
+import type { Timer } from '../../../shared/time/clock.ts';
+import type { CallDeps } from '../discover/call-owner.ts';
+import type { UnsentJobs } from '../unsent/unsent-jobs.ts';
+import { Batcher } from './batcher.ts';
+import { KeyLanes } from './key-lanes.ts';
+import { isAwaited, type PendingJob, type ResultSink } from './pending-job.ts';
+import { rejected, sendBatch } from './send-batch.ts';
 
 /** Limits and timeout for sending jobs. */
 export interface SubmitterSettings {

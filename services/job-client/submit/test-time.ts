@@ -1,8 +1,8 @@
-import { newId } from '../../../shared/ids.js';
-import type { JobInput } from '../../../shared/job/new-job.js';
-import { withShorthands } from '../../../shared/job/library/shorthands.js';
-import { type Clock, systemClock } from '../../../shared/time/clock.js';
-import { delayOf } from '../../../shared/time/relative-time.js';
+import { newId } from '../../../shared/ids.ts';
+import type { JobInput } from '../../../shared/job/new-job.ts';
+import { withShorthands } from '../../../shared/job/library/shorthands.ts';
+import { type Clock, systemClock } from '../../../shared/time/clock.ts';
+import { delayOf } from '../../../shared/time/relative-time.ts';
 
 /** Returns the job without shorthands, and in a test with its id and its `delay` by the time of that. */
 export function atTestTime(given: JobInput | undefined, clock: Clock): unknown {

@@ -1,10 +1,10 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import type { Reason } from '../../../shared/errors/reasons.js';
-import { rejectedResult } from '../../../shared/grpc/submit-refusal.js';
-import { FakeTrackerForClients } from '../../../test/kit/fake-tracker-for-clients.js';
-import { lastingPort } from '../../../test/kit/ports.js';
-import { JobClient } from '../job-client.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import type { Reason } from '../../../shared/errors/reasons.ts';
+import { rejectedResult } from '../../../shared/grpc/submit-refusal.ts';
+import { FakeTrackerForClients } from '../../../test/kit/fake-tracker-for-clients.ts';
+import { lastingPort } from '../../../test/kit/ports.ts';
+import { JobClient } from '../job-client.ts';
 
 const job = { task_id: 't', node_group: 'g' };
 

@@ -1,6 +1,6 @@
 import type { ServiceError } from '@grpc/grpc-js';
-import { mayBeStoredKey, reasonKey } from '../../../shared/errors/grpc-status.js';
-import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
+import { mayBeStoredKey, reasonKey } from '../../../shared/errors/grpc-status.ts';
+import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.ts';
 
 /** Reasons with which a server may end a call after it has begun to store the jobs. */
 const unknownOutcomeReasons = new Set([

@@ -1,7 +1,7 @@
-import { refuse } from '../../../shared/job/field-checks.js';
-import type { Statements } from '../relay/database/connection.js';
-import { outsideCaller } from './outside-caller.js';
-import type { RelayOptions } from './types.js';
+import { refuse } from '../../../shared/job/field-checks.ts';
+import type { Statements } from '../relay/database/connection.ts';
+import { outsideCaller } from './outside-caller.ts';
+import type { RelayOptions } from './types.ts';
 
 /** Runs the statements of a relay through the `query` of an application, which returns rows and nothing else. */
 export function applicationDatabase({ dialect, query }: RelayOptions): Statements {

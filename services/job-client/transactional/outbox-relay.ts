@@ -1,13 +1,13 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { newId } from '../../../shared/ids.js';
-import type { Logger } from '../../../shared/log/logger.js';
-import { backoffMs } from '../../../shared/time/backoff.js';
-import type { Timer } from '../../../shared/time/clock.js';
-import { outsideCaller } from './outside-caller.js';
-import { Postponements } from './postponements.js';
-import { namesOf, type OutboxCounts, type RelayTable, type SkippedRows, type WaitingRow } from './relay-table.js';
-import { type Answer, type SendDeps, sendRows, type SentPage } from './send-rows.js';
-import type { FlushResult, RelayOptions } from './types.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { newId } from '../../../shared/ids.ts';
+import type { Logger } from '../../../shared/log/logger.ts';
+import { backoffMs } from '../../../shared/time/backoff.ts';
+import type { Timer } from '../../../shared/time/clock.ts';
+import { outsideCaller } from './outside-caller.ts';
+import { Postponements } from './postponements.ts';
+import { namesOf, type OutboxCounts, type RelayTable, type SkippedRows, type WaitingRow } from './relay-table.ts';
+import { type Answer, type SendDeps, sendRows, type SentPage } from './send-rows.ts';
+import type { FlushResult, RelayOptions } from './types.ts';
 
 /*
  * The relay of a transactional outbox. A pass reads the waiting rows page by page, submits them, and deletes those that a

@@ -1,19 +1,19 @@
-import { unknownOptions } from '../../../shared/config/unknown-options.js';
-import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
-import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { newId } from '../../../shared/ids.js';
-import { checkJob } from '../../../shared/job/check-job.js';
-import { refuse } from '../../../shared/job/field-checks.js';
-import type { JobInput } from '../../../shared/job/new-job.js';
-import { jobInNamespace } from '../../../shared/namespace/groups.js';
-import { namespaceProblems } from '../../../shared/namespace/names.js';
-import { Tracer, tracingProblems } from '../../../shared/trace/open-telemetry.js';
-import { joinTrace, type TraceContext } from '../../../shared/trace/trace-context.js';
-import { submitSchema } from '../relay/submit-sql.js';
-import { startSendSpan } from '../submit/send-span.js';
-import { atTestTime, rowClock } from '../submit/test-time.js';
-import type { SubmitRow, SubmitRowOptions } from './types.js';
+import { unknownOptions } from '../../../shared/config/unknown-options.ts';
+import { LtsError, toLtsError } from '../../../shared/errors/lts-error.ts';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import { newId } from '../../../shared/ids.ts';
+import { checkJob } from '../../../shared/job/check-job.ts';
+import { refuse } from '../../../shared/job/field-checks.ts';
+import type { JobInput } from '../../../shared/job/new-job.ts';
+import { jobInNamespace } from '../../../shared/namespace/groups.ts';
+import { namespaceProblems } from '../../../shared/namespace/names.ts';
+import { Tracer, tracingProblems } from '../../../shared/trace/open-telemetry.ts';
+import { joinTrace, type TraceContext } from '../../../shared/trace/trace-context.ts';
+import { submitSchema } from '../relay/submit-sql.ts';
+import { startSendSpan } from '../submit/send-span.ts';
+import { atTestTime, rowClock } from '../submit/test-time.ts';
+import type { SubmitRow, SubmitRowOptions } from './types.ts';
 
 /** A larger job would fit into no call, and hold up its group forever. */
 export const maxJobBytes: number = 4 * 1024 * 1024;

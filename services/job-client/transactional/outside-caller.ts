@@ -3,7 +3,7 @@
  * cls-hooked, which Sequelize 6 uses, passes its context to every promise and timer that a caller makes. So calls run
  * from a promise that was made before: the first when this module loads, and each further one by its predecessor.
  */
-import { inCleanContext } from '../../../shared/clean-context.js';
+import { inCleanContext } from '../../../shared/clean-context.ts';
 
 const calls: (() => void)[] = [];
 let wake: () => void;

@@ -6,9 +6,9 @@
  * The database cannot tell the lanes of a row, so held rows are skipped by their numbers. To forget one is safe: it is
  * read again in its place, and held again.
  */
-import { backoffMs } from '../../../shared/time/backoff.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import type { SkippedRows, WaitingRow } from './relay-table.js';
+import { backoffMs } from '../../../shared/time/backoff.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import type { SkippedRows, WaitingRow } from './relay-table.ts';
 
 interface Postponement {
   tries: number;

@@ -1,5 +1,5 @@
-import type { LtsError } from '../../../shared/errors/lts-error.js';
-import type { OutboxRow, OutboxStatus } from './types.js';
+import type { LtsError } from '../../../shared/errors/lts-error.ts';
+import type { OutboxRow, OutboxStatus } from './types.ts';
 
 /** Identifies a row. Drivers return a `bigint` column as number, string or BigInt. */
 export interface RowKey {

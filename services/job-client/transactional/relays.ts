@@ -1,14 +1,14 @@
-import { unknownOptions } from '../../../shared/config/unknown-options.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { newId } from '../../../shared/ids.js';
-import { refuse } from '../../../shared/job/field-checks.js';
-import { SubmitTable } from '../relay/submit-table.js';
-import { followClock } from '../submit/test-time.js';
-import { applicationDatabase } from './application-database.js';
-import { OutboxRelay, type RelayCallbacks, type RelayDeps, type RelayState } from './outbox-relay.js';
-import type { RelayTable } from './relay-table.js';
-import { needsNewId } from './send-rows.js';
-import type { OutboxStatus, Relay, RelayOptions } from './types.js';
+import { unknownOptions } from '../../../shared/config/unknown-options.ts';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { newId } from '../../../shared/ids.ts';
+import { refuse } from '../../../shared/job/field-checks.ts';
+import { SubmitTable } from '../relay/submit-table.ts';
+import { followClock } from '../submit/test-time.ts';
+import { applicationDatabase } from './application-database.ts';
+import { OutboxRelay, type RelayCallbacks, type RelayDeps, type RelayState } from './outbox-relay.ts';
+import type { RelayTable } from './relay-table.ts';
+import { needsNewId } from './send-rows.ts';
+import type { OutboxStatus, Relay, RelayOptions } from './types.ts';
 
 const functions = ['query', 'onRefused', 'onDuplicate'] satisfies (keyof RelayOptions)[];
 const maxListedRows = 1_000;

@@ -1,14 +1,14 @@
-import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
-import { withInstanceId } from '../../../shared/grpc/codecs/job-codec.js';
-import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { readJob } from '../../../shared/job/read-job.js';
-import { isInNamespace } from '../../../shared/namespace/names.js';
-import { callOwner, type CallDeps } from '../discover/call-owner.js';
-import type { PendingJob } from '../submit/pending-job.js';
-import { rejected, sendBatch } from '../submit/send-batch.js';
-import { ResultList } from '../submit/submitter.js';
-import type { Postponements } from './postponements.js';
-import type { WaitingRow } from './relay-table.js';
+import { LtsError, toLtsError } from '../../../shared/errors/lts-error.ts';
+import { withInstanceId } from '../../../shared/grpc/codecs/job-codec.ts';
+import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.ts';
+import { readJob } from '../../../shared/job/read-job.ts';
+import { isInNamespace } from '../../../shared/namespace/names.ts';
+import { callOwner, type CallDeps } from '../discover/call-owner.ts';
+import type { PendingJob } from '../submit/pending-job.ts';
+import { rejected, sendBatch } from '../submit/send-batch.ts';
+import { ResultList } from '../submit/submitter.ts';
+import type { Postponements } from './postponements.ts';
+import type { WaitingRow } from './relay-table.ts';
 
 export interface SendDeps extends CallDeps {
   /** Timeout of a call, including the search for a tracker. */

@@ -1,5 +1,5 @@
 /* The public types of the transactional outbox. */
-import type { OpenTelemetryApi } from '../../../shared/trace/open-telemetry.js';
+import type { OpenTelemetryApi } from '../../../shared/trace/open-telemetry.ts';
 
 /** Options of `outboxRow`. */
 export interface SubmitRowOptions {

@@ -1,10 +1,10 @@
-import type { StoredEntry } from '../../../shared/failstore/entry.js';
-import type { FailStore } from '../../../shared/failstore/fail-store.js';
-import { withTriggerTime } from '../../../shared/grpc/codecs/job-codec.js';
-import { timeOfId } from '../../../shared/ids.js';
-import { isSchedule } from '../../../shared/job/check-schedule.js';
-import { fieldsOf } from '../submit/pending-job.js';
-import { type EntryKind, storedCancel } from './entries.js';
+import type { StoredEntry } from '../../../shared/failstore/entry.ts';
+import type { FailStore } from '../../../shared/failstore/fail-store.ts';
+import { withTriggerTime } from '../../../shared/grpc/codecs/job-codec.ts';
+import { timeOfId } from '../../../shared/ids.ts';
+import { isSchedule } from '../../../shared/job/check-schedule.ts';
+import { fieldsOf } from '../submit/pending-job.ts';
+import { type EntryKind, storedCancel } from './entries.ts';
 
 /** Time within which the cancel of a job must follow it to the tracker. */
 const holdMs = 86_400_000;

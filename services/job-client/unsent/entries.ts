@@ -1,7 +1,7 @@
-import type { EntryInfo, NewEntry, StoredEntry } from '../../../shared/failstore/entry.js';
-import type { CancelJobRequest } from '../../../shared/grpc/generated/lts/v1/CancelJobRequest.js';
-import { newId } from '../../../shared/ids.js';
-import { fieldsOf, keyOf, orderKeyOf, type PendingJob } from '../submit/pending-job.js';
+import type { EntryInfo, NewEntry, StoredEntry } from '../../../shared/failstore/entry.ts';
+import type { CancelJobRequest } from '../../../shared/grpc/generated/lts/v1/CancelJobRequest.ts';
+import { newId } from '../../../shared/ids.ts';
+import { fieldsOf, keyOf, orderKeyOf, type PendingJob } from '../submit/pending-job.ts';
 
 /** Kind of an entry: a job as bytes, or a cancel as JSON. */
 export type EntryKind = 'SUBMIT' | 'CANCEL';

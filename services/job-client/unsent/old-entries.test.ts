@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { openFailStore } from '../../../shared/failstore/fail-store.js';
-import { newId } from '../../../shared/ids.js';
-import { silentLogger as log } from '../../../shared/log/logger.js';
-import { failStoreProblems } from './old-entries.js';
+import { openFailStore } from '../../../shared/failstore/fail-store.ts';
+import { newId } from '../../../shared/ids.ts';
+import { silentLogger as log } from '../../../shared/log/logger.ts';
+import { failStoreProblems } from './old-entries.ts';
 
 it('a request is a problem after two minutes in the FailStore, and at once when it is refused', () => {
   const dir = mkdtempSync(join(tmpdir(), 'old-entries-'));

@@ -1,8 +1,8 @@
 import { hostname } from 'node:os';
-import type { FailStore } from '../../../shared/failstore/fail-store.js';
-import type { Problem } from '../../../shared/grpc/generated/lts/v1/Problem.js';
-import { problemKinds } from '../../../shared/problems/problem-kinds.js';
-import { headlineOf } from '../../../shared/problems/problem-texts.js';
+import type { FailStore } from '../../../shared/failstore/fail-store.ts';
+import type { Problem } from '../../../shared/grpc/generated/lts/v1/Problem.ts';
+import { problemKinds } from '../../../shared/problems/problem-kinds.ts';
+import { headlineOf } from '../../../shared/problems/problem-texts.ts';
 
 const oldAfterMs = 120_000;
 

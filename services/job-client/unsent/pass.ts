@@ -1,7 +1,7 @@
-import type { StoredEntry } from '../../../shared/failstore/entry.js';
-import { unknownField } from '../../../shared/job/unknown-field.js';
-import { orderKeyOfEntry, splitKey } from './entries.js';
-import type { PoisonSearch } from './poison-search.js';
+import type { StoredEntry } from '../../../shared/failstore/entry.ts';
+import { unknownField } from '../../../shared/job/unknown-field.ts';
+import { orderKeyOfEntry, splitKey } from './entries.ts';
+import type { PoisonSearch } from './poison-search.ts';
 
 /** Number of order keys that may find a full backlog in one pass. After that, a refusal holds its whole group. */
 const maxFullKeys = 500;

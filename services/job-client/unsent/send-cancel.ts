@@ -1,8 +1,8 @@
-import { toLtsError } from '../../../shared/errors/lts-error.js';
-import type { StoredEntry } from '../../../shared/failstore/entry.js';
-import { isId, timeOfId } from '../../../shared/ids.js';
-import { type CallDeps, callOwner } from '../discover/call-owner.js';
-import { storedCancel } from './entries.js';
+import { toLtsError } from '../../../shared/errors/lts-error.ts';
+import type { StoredEntry } from '../../../shared/failstore/entry.ts';
+import { isId, timeOfId } from '../../../shared/ids.ts';
+import { type CallDeps, callOwner } from '../discover/call-owner.ts';
+import { storedCancel } from './entries.ts';
 
 const liveStates = ['INSTANCE_STATE_WAITING', 'INSTANCE_STATE_READY', 'INSTANCE_STATE_EXECUTING'] as const;
 

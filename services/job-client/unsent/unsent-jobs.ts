@@ -1,17 +1,17 @@
-import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
-import type { NewEntry } from '../../../shared/failstore/entry.js';
-import type { FailStore } from '../../../shared/failstore/fail-store.js';
-import { newSubmitResult } from '../../../shared/grpc/codecs/hot-codecs.js';
-import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import type { CancelJobRequest } from '../../../shared/grpc/generated/lts/v1/CancelJobRequest.js';
-import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import type { LogFields, Logger } from '../../../shared/log/logger.js';
-import { Outage } from '../../../shared/log/outage.js';
-import type { Clock, Timer } from '../../../shared/time/clock.js';
-import { fieldsOf, keyOf, type PendingJob } from '../submit/pending-job.js';
-import { rejected } from '../submit/send-batch.js';
-import { cancelEntry, splitKey, submitEntry } from './entries.js';
-import { hashedTaskIds } from '../../../shared/job/names/hashed-names.js';
+import { LtsError, toLtsError } from '../../../shared/errors/lts-error.ts';
+import type { NewEntry } from '../../../shared/failstore/entry.ts';
+import type { FailStore } from '../../../shared/failstore/fail-store.ts';
+import { newSubmitResult } from '../../../shared/grpc/codecs/hot-codecs.ts';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
+import type { CancelJobRequest } from '../../../shared/grpc/generated/lts/v1/CancelJobRequest.ts';
+import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.ts';
+import type { LogFields, Logger } from '../../../shared/log/logger.ts';
+import { Outage } from '../../../shared/log/outage.ts';
+import type { Clock, Timer } from '../../../shared/time/clock.ts';
+import { fieldsOf, keyOf, type PendingJob } from '../submit/pending-job.ts';
+import { rejected } from '../submit/send-batch.ts';
+import { cancelEntry, splitKey, submitEntry } from './entries.ts';
+import { hashedTaskIds } from '../../../shared/job/names/hashed-names.ts';
 
 /*
  * What could not be sent, on this disk, until it can.

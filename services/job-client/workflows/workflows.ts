@@ -1,14 +1,14 @@
-import type { LtsError } from '../../../shared/errors/lts-error.js';
-import type { ChangeWorkflowRequest } from '../../../shared/grpc/generated/lts/v1/ChangeWorkflowRequest.js';
-import type { WorkflowChange } from '../../../shared/grpc/generated/lts/v1/WorkflowChange.js';
-import { flag, requestTime, text } from '../../../shared/job/field-checks.js';
-import { type ListedStep, listSteps } from '../../../shared/workflow/list-steps.js';
-import { stepNameCheck } from '../../../shared/workflow/workflow-fields.js';
-import type { PlanRow__Output } from '../../../shared/grpc/generated/lts/v1/PlanRow.js';
-import { type CallDeps, callOwner } from '../discover/call-owner.js';
-import { checkJobName, checkRequest, type JobName } from '../jobs/check-requests.js';
-import { readInstance } from '../jobs/wait-for-end.js';
-import type { Consent } from '../../../shared/errors/force-advice.js';
+import type { LtsError } from '../../../shared/errors/lts-error.ts';
+import type { ChangeWorkflowRequest } from '../../../shared/grpc/generated/lts/v1/ChangeWorkflowRequest.ts';
+import type { WorkflowChange } from '../../../shared/grpc/generated/lts/v1/WorkflowChange.ts';
+import { flag, requestTime, text } from '../../../shared/job/field-checks.ts';
+import { type ListedStep, listSteps } from '../../../shared/workflow/list-steps.ts';
+import { stepNameCheck } from '../../../shared/workflow/workflow-fields.ts';
+import type { PlanRow__Output } from '../../../shared/grpc/generated/lts/v1/PlanRow.ts';
+import { type CallDeps, callOwner } from '../discover/call-owner.ts';
+import { checkJobName, checkRequest, type JobName } from '../jobs/check-requests.ts';
+import { readInstance } from '../jobs/wait-for-end.ts';
+import type { Consent } from '../../../shared/errors/force-advice.ts';
 
 const consentFields = { force: flag, nothing_undone: flag };
 

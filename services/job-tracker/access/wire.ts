@@ -1,9 +1,9 @@
-import { AuditTrail } from './audit/audit-trail.js';
-import { RevokedTokens } from './audit/revoked-tokens.js';
-import { type Users, wireUsers } from './users/wire-users.js';
-import type { Core } from '../core/wire.js';
-import type { DefinitionParts } from '../features/definitions/wire.js';
-import type { Schedules } from '../features/schedules/wire.js';
+import { AuditTrail } from './audit/audit-trail.ts';
+import { RevokedTokens } from './audit/revoked-tokens.ts';
+import { type Users, wireUsers } from './users/wire-users.ts';
+import type { Core } from '../core/wire.ts';
+import type { DefinitionParts } from '../features/definitions/wire.ts';
+import type { Schedules } from '../features/schedules/wire.ts';
 
 /** The components of logins, revoked tokens and the audit. */
 export interface Access {

@@ -1,14 +1,14 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { LtsError, messageOf } from '../../../shared/errors/lts-error.js';
-import type { Member, Registry } from '../../../shared/registry/registry.js';
-import { withDeadline } from '../../../shared/time/deadline.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import { isOlder } from '../../../shared/older-releases.js';
-import { oldestTracker, refuseOldTrackers } from '../store/oldest-tracker.js';
-import type { AdoptedStore } from '../store/store-tools.js';
-import { adoptionDocument, partsOf, storeDocument, storeName, storeNamedBy } from './store-identity.js';
-import { newId } from '../../../shared/ids.js';
+import { LtsError, messageOf } from '../../../shared/errors/lts-error.ts';
+import type { Member, Registry } from '../../../shared/registry/registry.ts';
+import { withDeadline } from '../../../shared/time/deadline.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import { isOlder } from '../../../shared/older-releases.ts';
+import { oldestTracker, refuseOldTrackers } from '../store/oldest-tracker.ts';
+import type { AdoptedStore } from '../store/store-tools.ts';
+import { adoptionDocument, partsOf, storeDocument, storeName, storeNamedBy } from './store-identity.ts';
+import { newId } from '../../../shared/ids.ts';
 
 const answerTimeoutMs = 10_000;
 

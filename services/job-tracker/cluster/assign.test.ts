@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Member } from '../../../shared/registry/registry.js';
-import { assign, type Assignment, type AssignmentInput } from './assign.js';
+import type { Member } from '../../../shared/registry/registry.ts';
+import { assign, type Assignment, type AssignmentInput } from './assign.ts';
 
 const member = (nodeId: string, incarnation = `${nodeId}-1`): Member => ({
   kind: 'job-tracker',

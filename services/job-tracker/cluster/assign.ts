@@ -1,4 +1,4 @@
-import type { Member } from '../../../shared/registry/registry.js';
+import type { Member } from '../../../shared/registry/registry.ts';
 
 /** The owner of each partition, as the leader writes it into the registry. */
 export interface Assignment {

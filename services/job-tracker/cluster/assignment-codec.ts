@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { parseDocument } from '../../../shared/registry/document-json.js';
-import type { AssignedTracker, Assignment } from './assign.js';
+import { parseDocument } from '../../../shared/registry/document-json.ts';
+import type { AssignedTracker, Assignment } from './assign.ts';
 
 /** Schema of an entry. Data from the registry is untrusted, so its size and form are checked. */
 const tracker = z.object({

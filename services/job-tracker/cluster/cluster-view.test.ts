@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { ClusterView } from './cluster-view.js';
+import { ClusterView } from './cluster-view.ts';
 
 const assignment = {
   leader: { nodeId: 'a', sequence: 1 },

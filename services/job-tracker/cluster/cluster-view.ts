@@ -1,5 +1,5 @@
-import type { ClusterMap } from '../../../shared/grpc/generated/lts/v1/ClusterMap.js';
-import type { Assignment } from './assign.js';
+import type { ClusterMap } from '../../../shared/grpc/generated/lts/v1/ClusterMap.ts';
+import type { Assignment } from './assign.ts';
 
 /** The newest assignment that this tracker knows, as clients and workers see it. */
 export class ClusterView {

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { silentLogger } from '../../../shared/log/logger.js';
-import { LocalRegistry } from '../../../shared/registry/registries/local.js';
-import { LocalRegistryHub } from '../../../shared/registry/registries/local-hub.js';
-import { settle, VirtualClock } from '../../../test/kit/virtual-clock.js';
-import { DrainedNodes } from './drained-nodes.js';
+import { silentLogger } from '../../../shared/log/logger.ts';
+import { LocalRegistry } from '../../../shared/registry/registries/local.ts';
+import { LocalRegistryHub } from '../../../shared/registry/registries/local-hub.ts';
+import { settle, VirtualClock } from '../../../test/kit/virtual-clock.ts';
+import { DrainedNodes } from './drained-nodes.ts';
 
 const anyone = (): void => undefined;
 

@@ -1,10 +1,10 @@
 import { z } from 'zod';
-import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
-import type { Logger } from '../../../shared/log/logger.js';
-import { parseDocument } from '../../../shared/registry/document-json.js';
-import type { DocumentValue, Registry, RegistryDocument } from '../../../shared/registry/registry.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import type { CatalogStore } from '../store/catalog/catalog-store.js';
+import { LtsError, toLtsError } from '../../../shared/errors/lts-error.ts';
+import type { Logger } from '../../../shared/log/logger.ts';
+import { parseDocument } from '../../../shared/registry/document-json.ts';
+import type { DocumentValue, Registry, RegistryDocument } from '../../../shared/registry/registry.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import type { CatalogStore } from '../store/catalog/catalog-store.ts';
 
 /** A node that is to get no more work. */
 export interface DrainedNode {

@@ -1,14 +1,14 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { type Logger, silentLogger } from '../../../shared/log/logger.js';
-import { LocalRegistryHub } from '../../../shared/registry/registries/local-hub.js';
-import { LocalRegistry } from '../../../shared/registry/registries/local.js';
-import type { Member } from '../../../shared/registry/registry.js';
-import { VirtualClock } from '../../../test/kit/virtual-clock.js';
-import type { Assignment } from './assign.js';
-import { decodeAssignment } from './assignment-codec.js';
-import { ClusterView } from './cluster-view.js';
-import { DrainedNodes } from './drained-nodes.js';
-import { Lead } from './lead.js';
+import { type Logger, silentLogger } from '../../../shared/log/logger.ts';
+import { LocalRegistryHub } from '../../../shared/registry/registries/local-hub.ts';
+import { LocalRegistry } from '../../../shared/registry/registries/local.ts';
+import type { Member } from '../../../shared/registry/registry.ts';
+import { VirtualClock } from '../../../test/kit/virtual-clock.ts';
+import type { Assignment } from './assign.ts';
+import { decodeAssignment } from './assignment-codec.ts';
+import { ClusterView } from './cluster-view.ts';
+import { DrainedNodes } from './drained-nodes.ts';
+import { Lead } from './lead.ts';
 
 const partitions = 4;
 

@@ -1,5 +1,5 @@
-import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
-import type { Logger } from '../../../shared/log/logger.js';
+import { LtsError, toLtsError } from '../../../shared/errors/lts-error.ts';
+import type { Logger } from '../../../shared/log/logger.ts';
 import {
   type DocumentValue,
   type Election,
@@ -9,13 +9,13 @@ import {
   type Registry,
   type RegistryDocument,
   type RegistryState,
-} from '../../../shared/registry/registry.js';
-import { tzdataDiffers } from '../../../shared/schedule/tzdata.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import { type Assignment, type AssignedTracker, assign, newestPerNode, sameAssignment } from './assign.js';
-import { assignable, decodeAssignment, encodeAssignment } from './assignment-codec.js';
-import type { ClusterView } from './cluster-view.js';
-import type { DrainedNodes } from './drained-nodes.js';
+} from '../../../shared/registry/registry.ts';
+import { tzdataDiffers } from '../../../shared/schedule/tzdata.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import { type Assignment, type AssignedTracker, assign, newestPerNode, sameAssignment } from './assign.ts';
+import { assignable, decodeAssignment, encodeAssignment } from './assignment-codec.ts';
+import type { ClusterView } from './cluster-view.ts';
+import type { DrainedNodes } from './drained-nodes.ts';
 
 /** Callbacks for the owner of the partitions. */
 export interface LeadEvents {

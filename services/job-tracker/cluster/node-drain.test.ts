@@ -1,10 +1,10 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { silentLogger } from '../../../shared/log/logger.js';
-import { LocalRegistryHub } from '../../../shared/registry/registries/local-hub.js';
-import { LocalRegistry } from '../../../shared/registry/registries/local.js';
-import { settle, VirtualClock } from '../../../test/kit/virtual-clock.js';
-import { DrainedNodes } from './drained-nodes.js';
-import { NodeDrain } from './node-drain.js';
+import { silentLogger } from '../../../shared/log/logger.ts';
+import { LocalRegistryHub } from '../../../shared/registry/registries/local-hub.ts';
+import { LocalRegistry } from '../../../shared/registry/registries/local.ts';
+import { settle, VirtualClock } from '../../../test/kit/virtual-clock.ts';
+import { DrainedNodes } from './drained-nodes.ts';
+import { NodeDrain } from './node-drain.ts';
 
 describe('NodeDrain', () => {
   let hub: LocalRegistryHub;

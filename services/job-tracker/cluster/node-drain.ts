@@ -1,7 +1,7 @@
-import { invalidField, LtsError } from '../../../shared/errors/lts-error.js';
-import { quoted } from '../../../shared/errors/quoted.js';
-import type { AssignedTracker } from './assign.js';
-import { type DrainedNodes, isDrained, isLeaving } from './drained-nodes.js';
+import { invalidField, LtsError } from '../../../shared/errors/lts-error.ts';
+import { quoted } from '../../../shared/errors/quoted.ts';
+import type { AssignedTracker } from './assign.ts';
+import { type DrainedNodes, isDrained, isLeaving } from './drained-nodes.ts';
 
 /** The nodes that can be drained. */
 export interface DrainableNodes {

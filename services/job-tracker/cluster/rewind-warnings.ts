@@ -1,6 +1,6 @@
-import type { CatalogStore } from '../store/catalog/catalog-store.js';
-import { rewindEntry, rewindRecordOf, subjectOf } from '../store/rewinds.js';
-import type { StoreWarning } from '../store/store-health.js';
+import type { CatalogStore } from '../store/catalog/catalog-store.ts';
+import { rewindEntry, rewindRecordOf, subjectOf } from '../store/rewinds.ts';
+import type { StoreWarning } from '../store/store-health.ts';
 
 const howToEnd =
   'Acknowledge this in the console, or give the store settings of a JobTracker to: lts store acknowledge';

@@ -1,7 +1,7 @@
 import { z } from 'zod';
-import { parseDocument } from '../../../shared/registry/document-json.js';
-import { type DocumentValue, isGood, type Registry, type RegistryDocument } from '../../../shared/registry/registry.js';
-import type { Timelines } from '../store/rewinds.js';
+import { parseDocument } from '../../../shared/registry/document-json.ts';
+import { type DocumentValue, isGood, type Registry, type RegistryDocument } from '../../../shared/registry/registry.ts';
+import type { Timelines } from '../store/rewinds.ts';
 
 const path = 'timelines';
 

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import type { LtsError } from '../../../shared/errors/lts-error.js';
-import { silentLogger } from '../../../shared/log/logger.js';
-import { LocalRegistry } from '../../../shared/registry/registries/local.js';
-import { LocalRegistryHub } from '../../../shared/registry/registries/local-hub.js';
-import { VirtualClock } from '../../../test/kit/virtual-clock.js';
-import { agreeOnStore } from './store-identity.js';
+import type { LtsError } from '../../../shared/errors/lts-error.ts';
+import { silentLogger } from '../../../shared/log/logger.ts';
+import { LocalRegistry } from '../../../shared/registry/registries/local.ts';
+import { LocalRegistryHub } from '../../../shared/registry/registries/local-hub.ts';
+import { VirtualClock } from '../../../test/kit/virtual-clock.ts';
+import { agreeOnStore } from './store-identity.ts';
 
 describe('agreeOnStore', () => {
   const hub = (): [LocalRegistry, LocalRegistry] => {

@@ -1,10 +1,10 @@
-import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
-import { quoted } from '../../../shared/errors/quoted.js';
-import type { Logger } from '../../../shared/log/logger.js';
-import type { Registry } from '../../../shared/registry/registry.js';
-import { backoffMs } from '../../../shared/time/backoff.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import { withDeadline } from '../../../shared/time/deadline.js';
+import { LtsError, toLtsError } from '../../../shared/errors/lts-error.ts';
+import { quoted } from '../../../shared/errors/quoted.ts';
+import type { Logger } from '../../../shared/log/logger.ts';
+import type { Registry } from '../../../shared/registry/registry.ts';
+import { backoffMs } from '../../../shared/time/backoff.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import { withDeadline } from '../../../shared/time/deadline.ts';
 
 /** The document that names the cluster's store. */
 export const storeDocument = 'store';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { type LogFields, type Logger, silentLogger } from '../../../shared/log/logger.js';
-import { VirtualClock } from '../../../test/kit/virtual-clock.js';
-import { StoreOutageLog } from './store-outage-log.js';
+import { type LogFields, type Logger, silentLogger } from '../../../shared/log/logger.ts';
+import { VirtualClock } from '../../../test/kit/virtual-clock.ts';
+import { StoreOutageLog } from './store-outage-log.ts';
 
 const [ok, away] = [{ state: 'OK', message: '' } as const, { state: 'AWAY', message: 'refused' } as const];
 

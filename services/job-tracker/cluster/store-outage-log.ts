@@ -1,7 +1,7 @@
-import type { LogFields, Logger } from '../../../shared/log/logger.js';
-import { Outage } from '../../../shared/log/outage.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import type { StoreHealth } from '../store/store-health.js';
+import type { LogFields, Logger } from '../../../shared/log/logger.ts';
+import { Outage } from '../../../shared/log/outage.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import type { StoreHealth } from '../store/store-health.ts';
 
 /** Maximum warnings that wait for a check. Further ones are logged at once. */
 const maxHeld = 1_000;

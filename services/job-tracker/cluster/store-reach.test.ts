@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { LocalRegistry } from '../../../shared/registry/registries/local.js';
-import { VirtualClock } from '../../../test/kit/virtual-clock.js';
-import { StoreReach } from './store-reach.js';
+import { LocalRegistry } from '../../../shared/registry/registries/local.ts';
+import { VirtualClock } from '../../../test/kit/virtual-clock.ts';
+import { StoreReach } from './store-reach.ts';
 
 /** Plays one check a second for two trackers, of which an x fails. Returns whether the first was ever excluded. */
 async function isEverExcluded(...checks: [string, string]): Promise<boolean> {

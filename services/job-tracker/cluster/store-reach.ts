@@ -1,7 +1,7 @@
 import { z } from 'zod';
-import { parseDocument } from '../../../shared/registry/document-json.js';
-import { type DocumentValue, isGood, type Registry, type RegistryDocument } from '../../../shared/registry/registry.js';
-import type { Clock } from '../../../shared/time/clock.js';
+import { parseDocument } from '../../../shared/registry/document-json.ts';
+import { type DocumentValue, isGood, type Registry, type RegistryDocument } from '../../../shared/registry/registry.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
 
 /** The trackers without the store, by incarnation. `alone` is set by another tracker that has it. */
 const schema = z.record(z.string().max(64), z.enum(['lost', 'alone']));

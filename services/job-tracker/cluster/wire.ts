@@ -1,9 +1,9 @@
-import type { Clock } from '../../../shared/time/clock.js';
-import { ClusterView } from './cluster-view.js';
-import { DrainedNodes } from './drained-nodes.js';
-import { Membership } from './membership/membership.js';
-import { NodeDrain } from './node-drain.js';
-import type { TrackerLife, TrackerPorts } from '../tracker-ports.js';
+import type { Clock } from '../../../shared/time/clock.ts';
+import { ClusterView } from './cluster-view.ts';
+import { DrainedNodes } from './drained-nodes.ts';
+import { Membership } from './membership/membership.ts';
+import { NodeDrain } from './node-drain.ts';
+import type { TrackerLife, TrackerPorts } from '../tracker-ports.ts';
 
 /** The components that know the other trackers and the drained nodes. */
 export interface Cluster {

@@ -1,11 +1,11 @@
-import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
-import { addsShardsInTurns, announceChange, announceStep } from './dispatch/announce-step.js';
-import { freshResult, resultTaskOf } from './feedback/fresh-result.js';
-import type { Execution } from './queue/owned-groups.js';
-import type { CommitListener } from './queue/follow-commits.js';
-import { batchOf, isJobPart } from '../../../shared/workflow/batches.js';
-import type { CoreCallbacks } from './core-callbacks.js';
-import type { Core } from './wire.js';
+import { builtInTypes } from '../../../shared/job/built-in-jobs.ts';
+import { addsShardsInTurns, announceChange, announceStep } from './dispatch/announce-step.ts';
+import { freshResult, resultTaskOf } from './feedback/fresh-result.ts';
+import type { Execution } from './queue/owned-groups.ts';
+import type { CommitListener } from './queue/follow-commits.ts';
+import { batchOf, isJobPart } from '../../../shared/workflow/batches.ts';
+import type { CoreCallbacks } from './core-callbacks.ts';
+import type { Core } from './wire.ts';
 
 /** Passes each committed change of a run to the components that act on it. */
 export function commitListener(

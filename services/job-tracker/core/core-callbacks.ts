@@ -1,10 +1,10 @@
-import type { Reply } from './admit/answers.js';
-import type { CheckedSubmission } from './admit/submission.js';
-import type { RunName } from './complete/cancelled-runs.js';
-import type { Worker } from './dispatch/worker.js';
-import type { CommitListener } from './queue/follow-commits.js';
-import type { Execution } from './queue/owned-groups.js';
-import type { PartitionCheck } from './recover/reconciliation.js';
+import type { Reply } from './admit/answers.ts';
+import type { CheckedSubmission } from './admit/submission.ts';
+import type { RunName } from './complete/cancelled-runs.ts';
+import type { Worker } from './dispatch/worker.ts';
+import type { CommitListener } from './queue/follow-commits.ts';
+import type { Execution } from './queue/owned-groups.ts';
+import type { PartitionCheck } from './recover/reconciliation.ts';
 
 /** All that the core asks of the features and of operations, or tells them. */
 export interface CoreCallbacks {

@@ -1,20 +1,20 @@
-import { Scrape } from '../../../shared/metrics/scrape.js';
-import { isGood, type Registry } from '../../../shared/registry/registry.js';
-import type { Admission } from '../core/admit/admission.js';
-import type { WorkerDirectory } from '../core/dispatch/worker-directory.js';
-import { freeSlotsOf } from '../core/dispatch/worker.js';
-import type { CommitPipeline } from '../core/queue/commit-pipeline.js';
-import { oldestReadyAt } from '../core/queue/oldest-ready.js';
-import { busyOf, type OwnedGroups } from '../core/queue/owned-groups.js';
-import type { StoreClock } from '../core/queue/store-clock.js';
-import { type Repairs, repairKinds } from '../core/recover/repairs.js';
-import type { Scheduler } from '../features/schedules/firing/scheduler.js';
-import type { RunCounter } from './statistics/run-counter.js';
-import type { PairTotals } from './statistics/run-totals.js';
-import { stateOf } from './status/nodes/node-list.js';
-import { splitPause } from '../store/group-limits.js';
-import type { WithStatus } from '../store/status-store.js';
-import type { StoreHealth } from '../store/store-health.js';
+import { Scrape } from '../../../shared/metrics/scrape.ts';
+import { isGood, type Registry } from '../../../shared/registry/registry.ts';
+import type { Admission } from '../core/admit/admission.ts';
+import type { WorkerDirectory } from '../core/dispatch/worker-directory.ts';
+import { freeSlotsOf } from '../core/dispatch/worker.ts';
+import type { CommitPipeline } from '../core/queue/commit-pipeline.ts';
+import { oldestReadyAt } from '../core/queue/oldest-ready.ts';
+import { busyOf, type OwnedGroups } from '../core/queue/owned-groups.ts';
+import type { StoreClock } from '../core/queue/store-clock.ts';
+import { type Repairs, repairKinds } from '../core/recover/repairs.ts';
+import type { Scheduler } from '../features/schedules/firing/scheduler.ts';
+import type { RunCounter } from './statistics/run-counter.ts';
+import type { PairTotals } from './statistics/run-totals.ts';
+import { stateOf } from './status/nodes/node-list.ts';
+import { splitPause } from '../store/group-limits.ts';
+import type { WithStatus } from '../store/status-store.ts';
+import type { StoreHealth } from '../store/store-health.ts';
 
 export interface MetricsDeps {
   registry: Pick<Registry, 'state'>;

@@ -1,20 +1,20 @@
-import type { Cluster } from '../cluster/wire.js';
-import type { Core } from '../core/wire.js';
-import type { FailureHandlers } from '../features/failure-handlers/failure-handlers.js';
-import type { Schedules } from '../features/schedules/wire.js';
-import type { Shards } from '../features/shards/wire.js';
-import { Alerts } from './alerts/alerts.js';
-import { TrackerMetrics } from './metrics.js';
-import { isListed } from './problems/overview.js';
-import { ProblemWatch } from './problems/problem-watch.js';
-import { registryFaults } from './problems/tracker-problems.js';
-import { Releases } from './statistics/releases.js';
-import type { RunCounter } from './statistics/run-counter.js';
-import { DiskForecast } from './status/disk-forecast.js';
-import { LimitSetting } from './status/limit-setting.js';
-import { GatewayList } from './status/nodes/gateway-list.js';
-import { OpenServers } from './status/open-servers.js';
-import type { TrackerLife, TrackerPorts } from '../tracker-ports.js';
+import type { Cluster } from '../cluster/wire.ts';
+import type { Core } from '../core/wire.ts';
+import type { FailureHandlers } from '../features/failure-handlers/failure-handlers.ts';
+import type { Schedules } from '../features/schedules/wire.ts';
+import type { Shards } from '../features/shards/wire.ts';
+import { Alerts } from './alerts/alerts.ts';
+import { TrackerMetrics } from './metrics.ts';
+import { isListed } from './problems/overview.ts';
+import { ProblemWatch } from './problems/problem-watch.ts';
+import { registryFaults } from './problems/tracker-problems.ts';
+import { Releases } from './statistics/releases.ts';
+import type { RunCounter } from './statistics/run-counter.ts';
+import { DiskForecast } from './status/disk-forecast.ts';
+import { LimitSetting } from './status/limit-setting.ts';
+import { GatewayList } from './status/nodes/gateway-list.ts';
+import { OpenServers } from './status/open-servers.ts';
+import type { TrackerLife, TrackerPorts } from '../tracker-ports.ts';
 
 /** The components that count, find problems, send notices and serve operators. */
 export interface Operations {

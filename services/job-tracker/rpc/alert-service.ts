@@ -1,16 +1,16 @@
 import type { UntypedHandleCall } from '@grpc/grpc-js';
-import { GroupSet } from '../../../shared/access/group-set.js';
-import type { Handlers } from '../../../shared/grpc/handlers.js';
-import { unaryHandlers } from '../../../shared/grpc/unary-handlers.js';
-import type { Alerts } from '../operations/alerts/alerts.js';
-import type { Catalog } from '../store/catalog/catalog.js';
-import type { Ownership } from '../core/ownership/ownership.js';
-import { isListed, toProblemMessage } from '../operations/problems/overview.js';
-import type { ProblemWatch } from '../operations/problems/problem-watch.js';
-import { retireOutbox } from '../operations/problems/relay-reports.js';
-import type { QueueStore } from '../store/queue-store.js';
-import { acknowledgeLosses } from '../store/rewinds.js';
-import { pageOf } from '../../../shared/grpc/pages.js';
+import { GroupSet } from '../../../shared/access/group-set.ts';
+import type { Handlers } from '../../../shared/grpc/handlers.ts';
+import { unaryHandlers } from '../../../shared/grpc/unary-handlers.ts';
+import type { Alerts } from '../operations/alerts/alerts.ts';
+import type { Catalog } from '../store/catalog/catalog.ts';
+import type { Ownership } from '../core/ownership/ownership.ts';
+import { isListed, toProblemMessage } from '../operations/problems/overview.ts';
+import type { ProblemWatch } from '../operations/problems/problem-watch.ts';
+import { retireOutbox } from '../operations/problems/relay-reports.ts';
+import type { QueueStore } from '../store/queue-store.ts';
+import { acknowledgeLosses } from '../store/rewinds.ts';
+import { pageOf } from '../../../shared/grpc/pages.ts';
 
 export interface AlertServiceDeps {
   ownership: Pick<Ownership, 'requireAccepting'>;

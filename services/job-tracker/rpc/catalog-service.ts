@@ -1,9 +1,9 @@
 import type { UntypedHandleCall } from '@grpc/grpc-js';
-import { rightsOf } from '../../../shared/access/passed-caller.js';
-import type { Handlers } from '../../../shared/grpc/handlers.js';
-import { unaryHandlers } from '../../../shared/grpc/unary-handlers.js';
-import type { CatalogRequests } from '../features/definitions/catalog-requests.js';
-import type { Ownership } from '../core/ownership/ownership.js';
+import { rightsOf } from '../../../shared/access/passed-caller.ts';
+import type { Handlers } from '../../../shared/grpc/handlers.ts';
+import { unaryHandlers } from '../../../shared/grpc/unary-handlers.ts';
+import type { CatalogRequests } from '../features/definitions/catalog-requests.ts';
+import type { Ownership } from '../core/ownership/ownership.ts';
 
 export interface CatalogDeps {
   ownership: Pick<Ownership, 'requireAccepting'>;

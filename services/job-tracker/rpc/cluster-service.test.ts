@@ -1,10 +1,10 @@
 import { EventEmitter } from 'node:events';
 import { expect, it } from 'vitest';
-import type { Handlers } from '../../../shared/grpc/handlers.js';
-import { silentLogger } from '../../../shared/log/logger.js';
-import { VirtualClock } from '../../../test/kit/virtual-clock.js';
-import { ClusterView } from '../cluster/cluster-view.js';
-import { clusterService } from './cluster-service.js';
+import type { Handlers } from '../../../shared/grpc/handlers.ts';
+import { silentLogger } from '../../../shared/log/logger.ts';
+import { VirtualClock } from '../../../test/kit/virtual-clock.ts';
+import { ClusterView } from '../cluster/cluster-view.ts';
+import { clusterService } from './cluster-service.ts';
 
 it('sends the map again when nothing changes for long, until the watcher leaves', async () => {
   const clock = new VirtualClock();

@@ -1,12 +1,12 @@
 import type { ServerWritableStream, UntypedHandleCall } from '@grpc/grpc-js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import type { WatchClusterRequest__Output } from '../../../shared/grpc/generated/lts/v1/WatchClusterRequest.js';
-import type { WatchClusterResponse } from '../../../shared/grpc/generated/lts/v1/WatchClusterResponse.js';
-import { failStream, type Handlers } from '../../../shared/grpc/handlers.js';
-import type { Logger } from '../../../shared/log/logger.js';
-import type { Clock, Timer } from '../../../shared/time/clock.js';
-import type { ClusterView } from '../cluster/cluster-view.js';
-import type { Membership } from '../cluster/membership/membership.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import type { WatchClusterRequest__Output } from '../../../shared/grpc/generated/lts/v1/WatchClusterRequest.ts';
+import type { WatchClusterResponse } from '../../../shared/grpc/generated/lts/v1/WatchClusterResponse.ts';
+import { failStream, type Handlers } from '../../../shared/grpc/handlers.ts';
+import type { Logger } from '../../../shared/log/logger.ts';
+import type { Clock, Timer } from '../../../shared/time/clock.ts';
+import type { ClusterView } from '../cluster/cluster-view.ts';
+import type { Membership } from '../cluster/membership/membership.ts';
 
 /** Interval between repeated maps. Proxies close silent streams, HAProxy after 50 s in its examples. */
 const keepAliveMs = 20_000;

@@ -1,8 +1,8 @@
 import type { Server, ServerCredentials } from '@grpc/grpc-js';
-import { servedBy } from '../../../shared/access/rpc-table.js';
-import { formatAddress } from '../../../shared/config/address.js';
-import type { Health } from '../../../shared/grpc/health.js';
-import { InProcessServer } from '../../../shared/grpc/in-process-server.js';
+import { servedBy } from '../../../shared/access/rpc-table.ts';
+import { formatAddress } from '../../../shared/config/address.ts';
+import type { Health } from '../../../shared/grpc/health.ts';
+import { InProcessServer } from '../../../shared/grpc/in-process-server.ts';
 import {
   createServer,
   isLoopback,
@@ -10,10 +10,10 @@ import {
   requireFree,
   serveAt,
   shutDown,
-} from '../../../shared/grpc/listen.js';
-import { announcingAlone } from '../../../shared/grpc/lone-server.js';
-import type { Logger } from '../../../shared/log/logger.js';
-import type { Clock } from '../../../shared/time/clock.js';
+} from '../../../shared/grpc/listen.ts';
+import { announcingAlone } from '../../../shared/grpc/lone-server.ts';
+import type { Logger } from '../../../shared/log/logger.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
 
 /** The place where a tracker is called: a port, or an address in this process. */
 export interface Endpoint {
@@ -43,7 +43,7 @@ export function portEndpoint(
     listen: async (health, credentials) => {
       health.addTo(server);
       if (settings.reflection ?? isLoopback(host))
-        (await import('../../../shared/grpc/reflection.js')).addReflection(server, servedBy('tracker'));
+        (await import('../../../shared/grpc/reflection.ts')).addReflection(server, servedBy('tracker'));
       return formatAddress({ host, port: await serveAt(settings, server, credentials, log) });
     },
     close: () => shutDown(server, callsTimeoutMs, clock),

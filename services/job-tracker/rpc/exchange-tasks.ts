@@ -1,15 +1,15 @@
-import { LtsError, toLtsError } from '../../../shared/errors/lts-error.js';
-import type { Reason } from '../../../shared/errors/reasons.js';
-import type { EndTaskRequest__Output } from '../../../shared/grpc/generated/lts/v1/EndTaskRequest.js';
-import type { ExchangeAnswer } from '../../../shared/grpc/generated/lts/v1/ExchangeAnswer.js';
-import type { ExchangeError } from '../../../shared/grpc/generated/lts/v1/ExchangeError.js';
-import type { ExchangeTasksRequest__Output } from '../../../shared/grpc/generated/lts/v1/ExchangeTasksRequest.js';
-import type { ExchangeTasksResponse } from '../../../shared/grpc/generated/lts/v1/ExchangeTasksResponse.js';
-import type { ExtendTaskRequest__Output } from '../../../shared/grpc/generated/lts/v1/ExtendTaskRequest.js';
-import type { TakeTasksRequest__Output } from '../../../shared/grpc/generated/lts/v1/TakeTasksRequest.js';
-import { refuse } from '../../../shared/job/field-checks.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import type { RawTask } from '../core/dispatch/worker-session.js';
+import { LtsError, toLtsError } from '../../../shared/errors/lts-error.ts';
+import type { Reason } from '../../../shared/errors/reasons.ts';
+import type { EndTaskRequest__Output } from '../../../shared/grpc/generated/lts/v1/EndTaskRequest.ts';
+import type { ExchangeAnswer } from '../../../shared/grpc/generated/lts/v1/ExchangeAnswer.ts';
+import type { ExchangeError } from '../../../shared/grpc/generated/lts/v1/ExchangeError.ts';
+import type { ExchangeTasksRequest__Output } from '../../../shared/grpc/generated/lts/v1/ExchangeTasksRequest.ts';
+import type { ExchangeTasksResponse } from '../../../shared/grpc/generated/lts/v1/ExchangeTasksResponse.ts';
+import type { ExtendTaskRequest__Output } from '../../../shared/grpc/generated/lts/v1/ExtendTaskRequest.ts';
+import type { TakeTasksRequest__Output } from '../../../shared/grpc/generated/lts/v1/TakeTasksRequest.ts';
+import { refuse } from '../../../shared/job/field-checks.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import type { RawTask } from '../core/dispatch/worker-session.ts';
 
 /** The single calls by which a worker that polls reports on an attempt. */
 export interface Reports {

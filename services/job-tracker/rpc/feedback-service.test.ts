@@ -1,17 +1,17 @@
 import { EventEmitter } from 'node:events';
 import { beforeEach, describe, expect, it } from 'vitest';
-import type { GroupMaster } from '../../../shared/grpc/generated/lts/v1/GroupMaster.js';
-import type { WatchFeedbackRequest } from '../../../shared/grpc/generated/lts/v1/WatchFeedbackRequest.js';
-import type { WatchFeedbackResponse } from '../../../shared/grpc/generated/lts/v1/WatchFeedbackResponse.js';
-import { createHandlers } from '../../../shared/grpc/handlers.js';
-import { silentLogger } from '../../../shared/log/logger.js';
-import { VirtualClock } from '../../../test/kit/virtual-clock.js';
-import { ClientMasters } from '../core/feedback/client-masters.js';
-import { FeedbackDelivery } from '../core/feedback/feedback-delivery.js';
-import type { Ownership } from '../core/ownership/ownership.js';
-import type { FeedbackRow } from '../store/log-and-feedback-rows.js';
-import { OwnedGroups } from '../core/queue/owned-groups.js';
-import { feedbackService } from './feedback-service.js';
+import type { GroupMaster } from '../../../shared/grpc/generated/lts/v1/GroupMaster.ts';
+import type { WatchFeedbackRequest } from '../../../shared/grpc/generated/lts/v1/WatchFeedbackRequest.ts';
+import type { WatchFeedbackResponse } from '../../../shared/grpc/generated/lts/v1/WatchFeedbackResponse.ts';
+import { createHandlers } from '../../../shared/grpc/handlers.ts';
+import { silentLogger } from '../../../shared/log/logger.ts';
+import { VirtualClock } from '../../../test/kit/virtual-clock.ts';
+import { ClientMasters } from '../core/feedback/client-masters.ts';
+import { FeedbackDelivery } from '../core/feedback/feedback-delivery.ts';
+import type { Ownership } from '../core/ownership/ownership.ts';
+import type { FeedbackRow } from '../store/log-and-feedback-rows.ts';
+import { OwnedGroups } from '../core/queue/owned-groups.ts';
+import { feedbackService } from './feedback-service.ts';
 
 const graceMs = 9_000;
 

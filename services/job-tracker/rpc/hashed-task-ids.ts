@@ -1,10 +1,10 @@
 /* Lets every request name a task that is stored under a hash by its text. */
-import type { Handlers } from '../../../shared/grpc/handlers.js';
-import { hashedTaskIds } from '../../../shared/job/names/hashed-names.js';
-import { isTaskId } from '../../../shared/job/names/name-rule.js';
-import { chosenGroups } from '../core/reads/chosen-groups.js';
-import { newestRuns } from '../store/find-runs.js';
-import type { WithStatus } from '../store/status-store.js';
+import type { Handlers } from '../../../shared/grpc/handlers.ts';
+import { hashedTaskIds } from '../../../shared/job/names/hashed-names.ts';
+import { isTaskId } from '../../../shared/job/names/name-rule.ts';
+import { chosenGroups } from '../core/reads/chosen-groups.ts';
+import { newestRuns } from '../store/find-runs.ts';
+import type { WithStatus } from '../store/status-store.ts';
 
 type Store = WithStatus<'findInstance' | 'findSchedule' | 'findPastSchedule' | 'listInstances'>;
 

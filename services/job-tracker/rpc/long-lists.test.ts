@@ -1,10 +1,10 @@
 import { Metadata } from '@grpc/grpc-js';
 import { expect, it } from 'vitest';
-import { recordCaller } from '../../../shared/access/caller.js';
-import { Rights } from '../../../shared/access/rights.js';
-import type { Handlers } from '../../../shared/grpc/handlers.js';
-import { alertService } from './alert-service.js';
-import { userService } from './user-service.js';
+import { recordCaller } from '../../../shared/access/caller.ts';
+import { Rights } from '../../../shared/access/rights.ts';
+import type { Handlers } from '../../../shared/grpc/handlers.ts';
+import { alertService } from './alert-service.ts';
+import { userService } from './user-service.ts';
 
 type List = (request: object, call: object) => Promise<Record<string, unknown>>;
 

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { expect, it } from 'vitest';
-import type { CatalogRow } from '../store/catalog/catalog-store.js';
-import { currentCertificates } from './replica-certificates.js';
+import type { CatalogRow } from '../store/catalog/catalog-store.ts';
+import { currentCertificates } from './replica-certificates.ts';
 
 const dayMs = 86_400_000;
 

@@ -1,13 +1,13 @@
-import type { Identity } from '../../../shared/access/access-folder.js';
+import type { Identity } from '../../../shared/access/access-folder.ts';
 import {
   authorityExpiry,
   type Certificate,
   makeAuthority,
   makeServerCertificate,
   renewAuthority,
-} from '../../../shared/access/authority.js';
-import type { CatalogStore } from '../store/catalog/catalog-store.js';
-import { authorityEntry } from '../store/rewinds.js';
+} from '../../../shared/access/authority.ts';
+import type { CatalogStore } from '../store/catalog/catalog-store.ts';
+import { authorityEntry } from '../store/rewinds.ts';
 
 const dayMs = 86_400_000;
 const [authorityValidMs, certificateValidMs] = [3_650 * dayMs, 30 * dayMs];

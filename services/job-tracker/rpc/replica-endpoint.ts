@@ -3,21 +3,21 @@
  * in the store can also change all else there. Clients and workers of this thread find the credentials by its address.
  */
 import { experimental } from '@grpc/grpc-js';
-import { nameAccess } from '../../../shared/access/access.js';
-import { certificateFiles } from '../../../shared/access/certificate-files.js';
-import { formatAddress } from '../../../shared/config/address.js';
-import { messageOf } from '../../../shared/errors/lts-error.js';
-import { checkHealth } from '../../../shared/grpc/health-client.js';
-import { replicaAccess } from '../../../shared/grpc/in-process.js';
-import { createServer, freePort, listen, shutDown } from '../../../shared/grpc/listen.js';
-import { newId } from '../../../shared/ids.js';
-import type { Logger } from '../../../shared/log/logger.js';
-import { isGood } from '../../../shared/registry/registry.js';
-import { systemClock, type Timer } from '../../../shared/time/clock.js';
-import { every } from '../../../shared/time/every.js';
-import type { TrackerDeps } from '../wire-tracker.js';
-import { callsTimeoutMs, type Endpoint } from './endpoint.js';
-import { currentCertificates } from './replica-certificates.js';
+import { nameAccess } from '../../../shared/access/access.ts';
+import { certificateFiles } from '../../../shared/access/certificate-files.ts';
+import { formatAddress } from '../../../shared/config/address.ts';
+import { messageOf } from '../../../shared/errors/lts-error.ts';
+import { checkHealth } from '../../../shared/grpc/health-client.ts';
+import { replicaAccess } from '../../../shared/grpc/in-process.ts';
+import { createServer, freePort, listen, shutDown } from '../../../shared/grpc/listen.ts';
+import { newId } from '../../../shared/ids.ts';
+import type { Logger } from '../../../shared/log/logger.ts';
+import { isGood } from '../../../shared/registry/registry.ts';
+import { systemClock, type Timer } from '../../../shared/time/clock.ts';
+import { every } from '../../../shared/time/every.ts';
+import type { TrackerDeps } from '../wire-tracker.ts';
+import { callsTimeoutMs, type Endpoint } from './endpoint.ts';
+import { currentCertificates } from './replica-certificates.ts';
 
 const roundMs = 5_000;
 /** Failed rounds before each warning. They outlast the session of a killed replica. */

@@ -1,59 +1,59 @@
 import type { UntypedHandleCall } from '@grpc/grpc-js';
-import { runGrid, toRunSummary } from '../features/reruns/run-grid.js';
-import { listPeriods, readSchedule } from '../features/reruns/list-periods.js';
-import { skippedTimeOf } from '../features/schedules/firing/skipped-times.js';
-import { type SkipDeps, skipNextTime } from '../features/schedules/edits/skip-next-time.js';
+import { runGrid, toRunSummary } from '../features/reruns/run-grid.ts';
+import { listPeriods, readSchedule } from '../features/reruns/list-periods.ts';
+import { skippedTimeOf } from '../features/schedules/firing/skipped-times.ts';
+import { type SkipDeps, skipNextTime } from '../features/schedules/edits/skip-next-time.ts';
 import {
   type DismissDeps,
   dismissalOf,
   dismissPeriods,
   openPeriodNames,
-} from '../operations/problems/period-requests.js';
-import { originOf, startCheckOf } from '../../../shared/access/passed-caller.js';
-import type { CompareScheduleRequest__Output } from '../../../shared/grpc/generated/lts/v1/CompareScheduleRequest.js';
-import type { CompareScheduleResponse } from '../../../shared/grpc/generated/lts/v1/CompareScheduleResponse.js';
-import type { DeleteScheduleRequest__Output } from '../../../shared/grpc/generated/lts/v1/DeleteScheduleRequest.js';
-import type { DeleteScheduleResponse } from '../../../shared/grpc/generated/lts/v1/DeleteScheduleResponse.js';
-import type { UpdateScheduleRequest__Output } from '../../../shared/grpc/generated/lts/v1/UpdateScheduleRequest.js';
-import type { UpdateScheduleResponse } from '../../../shared/grpc/generated/lts/v1/UpdateScheduleResponse.js';
-import { invalidField, LtsError } from '../../../shared/errors/lts-error.js';
-import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import type { Handlers, IncomingCall } from '../../../shared/grpc/handlers.js';
-import type { Schedule } from '../../../shared/grpc/generated/lts/v1/Schedule.js';
-import type { ReceivedOf, ReplyOf } from '../../../shared/grpc/methods.js';
-import { unaryHandlers } from '../../../shared/grpc/unary-handlers.js';
-import { changedSecrets } from '../../../shared/job/built-in-jobs.js';
+} from '../operations/problems/period-requests.ts';
+import { originOf, startCheckOf } from '../../../shared/access/passed-caller.ts';
+import type { CompareScheduleRequest__Output } from '../../../shared/grpc/generated/lts/v1/CompareScheduleRequest.ts';
+import type { CompareScheduleResponse } from '../../../shared/grpc/generated/lts/v1/CompareScheduleResponse.ts';
+import type { DeleteScheduleRequest__Output } from '../../../shared/grpc/generated/lts/v1/DeleteScheduleRequest.ts';
+import type { DeleteScheduleResponse } from '../../../shared/grpc/generated/lts/v1/DeleteScheduleResponse.ts';
+import type { UpdateScheduleRequest__Output } from '../../../shared/grpc/generated/lts/v1/UpdateScheduleRequest.ts';
+import type { UpdateScheduleResponse } from '../../../shared/grpc/generated/lts/v1/UpdateScheduleResponse.ts';
+import { invalidField, LtsError } from '../../../shared/errors/lts-error.ts';
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
+import type { Handlers, IncomingCall } from '../../../shared/grpc/handlers.ts';
+import type { Schedule } from '../../../shared/grpc/generated/lts/v1/Schedule.ts';
+import type { ReceivedOf, ReplyOf } from '../../../shared/grpc/methods.ts';
+import { unaryHandlers } from '../../../shared/grpc/unary-handlers.ts';
+import { changedSecrets } from '../../../shared/job/built-in-jobs.ts';
 import {
   checkPreview,
   checkScheduleList,
   checkScheduleName,
   checkTrigger,
-} from '../../../shared/job/check-schedule-request.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import { textsOf } from '../../../shared/rerun/plan.js';
-import type { AuditTrail } from '../access/audit/audit-trail.js';
-import { scheduleOwners } from '../features/definitions/applied.js';
-import type { Definitions } from '../features/definitions/apply-definitions.js';
-import type { Catalog } from '../store/catalog/catalog.js';
-import { maxListedIds } from '../core/complete/cancellation.js';
-import type { Ownership } from '../core/ownership/ownership.js';
-import type { LastRuns } from '../features/schedules/upkeep/last-runs.js';
-import type { ScheduleQueries } from '../store/schedule-store.js';
-import { backfill, type BackfillDeps } from '../features/reruns/backfill.js';
-import { forecastSchedules } from '../features/schedules/lists/forecast-schedules.js';
-import { previewCalendar, previewSchedule } from '../features/schedules/firing/preview-times.js';
-import { findVersion, listVersions } from '../features/schedules/lists/schedule-versions.js';
+} from '../../../shared/job/check-schedule-request.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import { textsOf } from '../../../shared/rerun/plan.ts';
+import type { AuditTrail } from '../access/audit/audit-trail.ts';
+import { scheduleOwners } from '../features/definitions/applied.ts';
+import type { Definitions } from '../features/definitions/apply-definitions.ts';
+import type { Catalog } from '../store/catalog/catalog.ts';
+import { maxListedIds } from '../core/complete/cancellation.ts';
+import type { Ownership } from '../core/ownership/ownership.ts';
+import type { LastRuns } from '../features/schedules/upkeep/last-runs.ts';
+import type { ScheduleQueries } from '../store/schedule-store.ts';
+import { backfill, type BackfillDeps } from '../features/reruns/backfill.ts';
+import { forecastSchedules } from '../features/schedules/lists/forecast-schedules.ts';
+import { previewCalendar, previewSchedule } from '../features/schedules/firing/preview-times.ts';
+import { findVersion, listVersions } from '../features/schedules/lists/schedule-versions.ts';
 import type {
   ScheduleControl,
   ScheduleName,
   StartedSchedule,
   StoppedRuns,
-} from '../features/schedules/edits/schedule-control.js';
-import { listSchedules } from '../features/schedules/lists/list-schedules.js';
-import { toLastRun, toPastSchedule, toSchedule } from '../features/schedules/lists/schedule-views.js';
-import type { WithAudit } from '../store/audit-store.js';
-import type { WithStatus } from '../store/status-store.js';
-import { unchangedCalls } from '../access/audit/unchanged-calls.js';
+} from '../features/schedules/edits/schedule-control.ts';
+import { listSchedules } from '../features/schedules/lists/list-schedules.ts';
+import { toLastRun, toPastSchedule, toSchedule } from '../features/schedules/lists/schedule-views.ts';
+import type { WithAudit } from '../store/audit-store.ts';
+import type { WithStatus } from '../store/status-store.ts';
+import { unchangedCalls } from '../access/audit/unchanged-calls.ts';
 
 export interface ScheduleDeps extends BackfillDeps, DismissDeps, SkipDeps {
   schedules: ScheduleControl;

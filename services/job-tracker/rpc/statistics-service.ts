@@ -1,12 +1,12 @@
 import type { UntypedHandleCall } from '@grpc/grpc-js';
-import type { Handlers } from '../../../shared/grpc/handlers.js';
-import { unaryHandlers } from '../../../shared/grpc/unary-handlers.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import type { Ownership } from '../core/ownership/ownership.js';
-import { getReruns, type RerunsDeps } from '../operations/statistics/get-reruns.js';
-import { type FailureDeps, listFailures } from '../operations/statistics/list-failures.js';
-import { listTypes } from '../operations/statistics/list-types.js';
-import { getSeries } from '../operations/statistics/series.js';
+import type { Handlers } from '../../../shared/grpc/handlers.ts';
+import { unaryHandlers } from '../../../shared/grpc/unary-handlers.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import type { Ownership } from '../core/ownership/ownership.ts';
+import { getReruns, type RerunsDeps } from '../operations/statistics/get-reruns.ts';
+import { type FailureDeps, listFailures } from '../operations/statistics/list-failures.ts';
+import { listTypes } from '../operations/statistics/list-types.ts';
+import { getSeries } from '../operations/statistics/series.ts';
 
 export interface StatisticsDeps extends Omit<FailureDeps, 'store'>, Omit<RerunsDeps, 'store'> {
   store: FailureDeps['store'] & RerunsDeps['store'];

@@ -1,31 +1,31 @@
 import type { UntypedHandleCall } from '@grpc/grpc-js';
-import { originOf } from '../../../shared/access/passed-caller.js';
-import { maxWaitMs } from '../../../shared/access/rpc-table.js';
-import type { EndTaskRequest__Output } from '../../../shared/grpc/generated/lts/v1/EndTaskRequest.js';
-import type { ExchangeTasksRequest__Output } from '../../../shared/grpc/generated/lts/v1/ExchangeTasksRequest.js';
-import type { TakeTasksRequest__Output } from '../../../shared/grpc/generated/lts/v1/TakeTasksRequest.js';
-import { callerLeft, type Handlers } from '../../../shared/grpc/handlers.js';
-import { unaryHandlers } from '../../../shared/grpc/unary-handlers.js';
-import { isId } from '../../../shared/ids.js';
-import { refuse, requestTime, shortText, texts, whole } from '../../../shared/job/field-checks.js';
-import { groupCheck, instanceIdCheck } from '../../../shared/job/job-names.js';
-import { resourcesCheck } from '../../../shared/job/resources.js';
-import { maxSleepMs } from '../../../shared/job/run-state.js';
+import { originOf } from '../../../shared/access/passed-caller.ts';
+import { maxWaitMs } from '../../../shared/access/rpc-table.ts';
+import type { EndTaskRequest__Output } from '../../../shared/grpc/generated/lts/v1/EndTaskRequest.ts';
+import type { ExchangeTasksRequest__Output } from '../../../shared/grpc/generated/lts/v1/ExchangeTasksRequest.ts';
+import type { TakeTasksRequest__Output } from '../../../shared/grpc/generated/lts/v1/TakeTasksRequest.ts';
+import { callerLeft, type Handlers } from '../../../shared/grpc/handlers.ts';
+import { unaryHandlers } from '../../../shared/grpc/unary-handlers.ts';
+import { isId } from '../../../shared/ids.ts';
+import { refuse, requestTime, shortText, texts, whole } from '../../../shared/job/field-checks.ts';
+import { groupCheck, instanceIdCheck } from '../../../shared/job/job-names.ts';
+import { resourcesCheck } from '../../../shared/job/resources.ts';
+import { maxSleepMs } from '../../../shared/job/run-state.ts';
 import {
   type AttemptName,
   type AttemptReport,
   endTask,
   extendTask,
   partitionOf,
-} from '../core/complete/polled-attempts.js';
-import { reportedOutcomes } from '../core/complete/take-results.js';
-import type { PollingWorkers, PollRequest } from '../core/dispatch/polling/polling-workers.js';
-import type { RawTask } from '../core/dispatch/worker-session.js';
-import type { Ownership } from '../core/ownership/ownership.js';
-import { type PolledJournalDeps, PolledJournals } from '../features/durable-steps/polled-journals.js';
-import type { Releases } from '../operations/statistics/releases.js';
-import { exchangeTasks, type Reports } from './exchange-tasks.js';
-import { pageSize } from '../../../shared/grpc/pages.js';
+} from '../core/complete/polled-attempts.ts';
+import { reportedOutcomes } from '../core/complete/take-results.ts';
+import type { PollingWorkers, PollRequest } from '../core/dispatch/polling/polling-workers.ts';
+import type { RawTask } from '../core/dispatch/worker-session.ts';
+import type { Ownership } from '../core/ownership/ownership.ts';
+import { type PolledJournalDeps, PolledJournals } from '../features/durable-steps/polled-journals.ts';
+import type { Releases } from '../operations/statistics/releases.ts';
+import { exchangeTasks, type Reports } from './exchange-tasks.ts';
+import { pageSize } from '../../../shared/grpc/pages.ts';
 
 export type TaskDeps = PolledJournalDeps & {
   pollers: PollingWorkers;

@@ -1,11 +1,11 @@
 import { EventEmitter } from 'node:events';
 import { describe, expect, it } from 'vitest';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import type { Handlers } from '../../../shared/grpc/handlers.js';
-import { newId } from '../../../shared/ids.js';
-import { type Logger, silentLogger } from '../../../shared/log/logger.js';
-import { VirtualClock } from '../../../test/kit/virtual-clock.js';
-import { type WorkerDeps, workerService } from './worker-service.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import type { Handlers } from '../../../shared/grpc/handlers.ts';
+import { newId } from '../../../shared/ids.ts';
+import { type Logger, silentLogger } from '../../../shared/log/logger.ts';
+import { VirtualClock } from '../../../test/kit/virtual-clock.ts';
+import { type WorkerDeps, workerService } from './worker-service.ts';
 
 /** A tracker that owns nothing, and what it logs. */
 function setUp(): { clock: VirtualClock; lines: string[]; hello: (incarnation: string) => void } {

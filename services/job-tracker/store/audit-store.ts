@@ -1,6 +1,6 @@
-import type { CallRecord } from '../../../shared/access/call-records.js';
-import type { Revocation } from '../../../shared/access/tokens/revocations.js';
-import type { GroupChoice } from './group-choice.js';
+import type { CallRecord } from '../../../shared/access/call-records.ts';
+import type { Revocation } from '../../../shared/access/tokens/revocations.ts';
+import type { GroupChoice } from './group-choice.ts';
 
 /** A record of a change that a caller made or tried to make. */
 export interface AuditRow extends CallRecord {

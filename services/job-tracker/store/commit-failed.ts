@@ -1,4 +1,4 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
 
 /** A commit that failed. */
 export class CommitFailed extends LtsError {

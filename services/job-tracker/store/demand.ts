@@ -2,8 +2,8 @@
  * The demand of a job is what it needs of a worker, as a text: its type, and its placement and marks if they restrict the
  * workers. Jobs with equal demands can start on the same workers, so the dispatcher tries only the first of them.
  */
-import { ruleOf } from './placement-rule.js';
-import type { Marks, WorkerNeeds } from './run-marks.js';
+import { ruleOf } from './placement-rule.ts';
+import type { Marks, WorkerNeeds } from './run-marks.ts';
 
 /** The members of a job or a row from which its demand follows. */
 export interface Demanding {

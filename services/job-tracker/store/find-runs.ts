@@ -1,7 +1,7 @@
-import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { maxRepeats } from '../../../shared/job/repeats.js';
-import { rerunIdOf } from './rerun-id.js';
-import type { InstanceFilter, InstanceRow, WithStatus } from './status-store.js';
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
+import { maxRepeats } from '../../../shared/job/repeats.ts';
+import { rerunIdOf } from './rerun-id.ts';
+import type { InstanceFilter, InstanceRow, WithStatus } from './status-store.ts';
 
 export type RunFilter = Pick<InstanceFilter, 'nodeGroup' | 'states'> & Partial<InstanceFilter>;
 

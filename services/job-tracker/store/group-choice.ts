@@ -1,4 +1,4 @@
-import { GroupSet } from '../../../shared/access/group-set.js';
+import { GroupSet } from '../../../shared/access/group-set.ts';
 
 /**
  * Node groups that a filter selects: their names, separated by commas. A name that ends with `*` stands for all groups

@@ -1,4 +1,4 @@
-import type { KeyLimitChange } from './key-store.js';
+import type { KeyLimitChange } from './key-store.ts';
 
 /** Limits of a node group. Undefined means that the group sets no limit. */
 export interface GroupLimits {

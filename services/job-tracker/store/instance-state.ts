@@ -10,7 +10,7 @@
  * MISSED and DISCARDED are scheduled times that never run: they are final from the beginning, or, DISCARDED, end a run
  * that was held behind another one.
  */
-import type { finalStates, runStates } from '../../../shared/job/run-states.js';
+import type { finalStates, runStates } from '../../../shared/job/run-states.ts';
 
 /** State of an instance. */
 export type InstanceState = (typeof runStates)[number];

@@ -6,7 +6,7 @@
  *
  * The first chunk sets the mark `hasChunks`, so that only workers that set `journal_chunks` get the run.
  */
-import type { JournalChunk } from '../../../shared/workflow/journal-chunks.js';
+import type { JournalChunk } from '../../../shared/workflow/journal-chunks.ts';
 
 /** The further content of the save of a journal. An empty checkpoint beside it keeps the stored one. */
 export interface JournalChange {

@@ -1,6 +1,6 @@
-import type { NewlyReady } from './queue-rows.js';
-import { heldUntil } from './schedule-store.js';
-import type { QueuedPlacement } from './transitions.js';
+import type { NewlyReady } from './queue-rows.ts';
+import { heldUntil } from './schedule-store.ts';
+import type { QueuedPlacement } from './transitions.ts';
 
 /*
  * Limits per key (`RunPolicy.limitKey`). A run that may not start is not ready: a keyed run that becomes due is held

@@ -1,4 +1,4 @@
-import type { AttemptOutcome, FinalState } from './instance-state.js';
+import type { AttemptOutcome, FinalState } from './instance-state.ts';
 
 /** A log line of a runner. */
 export interface LogRow {

@@ -2,9 +2,9 @@
  * A store names the registry of its trackers. Trackers of two registries do not see each other, and would take the
  * partitions from each other in turn.
  */
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { quoted } from '../../../shared/errors/quoted.js';
-import type { RegistryKind } from '../../../shared/registry/registry.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { quoted } from '../../../shared/errors/quoted.ts';
+import type { RegistryKind } from '../../../shared/registry/registry.ts';
 
 const options = new Map<string, string>([
   ['none', 'without --zookeeper and --registry'],

@@ -2,9 +2,9 @@
  * JobTrackers run only beside those of `oldestTracker` and later releases. Older ones would fail on the migrated
  * store, or ignore what newer ones have stored, so nothing migrates a store while one of them runs.
  */
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { isOlder } from '../../../shared/older-releases.js';
-import type { Member } from '../../../shared/registry/registry.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { isOlder } from '../../../shared/older-releases.ts';
+import type { Member } from '../../../shared/registry/registry.ts';
 
 /**
  * The oldest release whose trackers may run beside this one, with the first schemas that only it writes. It is the

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { page } from './page.js';
+import { page } from './page.ts';
 
 const rows = (count: number, length: number): string[] => Array.from({ length: count }, () => 'x'.repeat(length));
 const itself = (row: string): string => row;

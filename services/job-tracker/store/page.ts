@@ -1,4 +1,4 @@
-import type { InstanceFilter } from './status-store.js';
+import type { InstanceFilter } from './status-store.ts';
 
 /**
  * Maximum size of the texts in a page. The page ends with the row that exceeds it, because an answer must fit into a

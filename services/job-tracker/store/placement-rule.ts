@@ -1,4 +1,4 @@
-import type { Amounts } from '../../../shared/job/resources.js';
+import type { Amounts } from '../../../shared/job/resources.ts';
 
 /** The order in which a job chooses among nodes. ANY means the next free worker. */
 export type NodeOrder =

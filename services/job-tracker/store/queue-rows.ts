@@ -1,8 +1,8 @@
-import type { GroupLimits } from './group-limits.js';
-import type { RetryLaw } from '../../../shared/job/ends/retry-delay.js';
-import type { KeyLimits } from './key-store.js';
-import type { PlacementRule } from './placement-rule.js';
-import type { Marks } from './run-marks.js';
+import type { GroupLimits } from './group-limits.ts';
+import type { RetryLaw } from '../../../shared/job/ends/retry-delay.ts';
+import type { KeyLimits } from './key-store.ts';
+import type { PlacementRule } from './placement-rule.ts';
+import type { Marks } from './run-marks.ts';
 
 /** Maximum size of a job that is read together with its ready row. */
 export const smallJobBytes = 4_096;

@@ -1,5 +1,5 @@
-import type { AuditStore } from './audit-store.js';
-import type { CatalogStore } from './catalog/catalog-store.js';
+import type { AuditStore } from './audit-store.ts';
+import type { CatalogStore } from './catalog/catalog-store.ts';
 import type {
   ExecutingRow,
   GroupCounts,
@@ -8,15 +8,15 @@ import type {
   ReadyDemands,
   ReadyKey,
   ReadyRow,
-} from './queue-rows.js';
-import type { FeedbackRow, FeedbackSettlement, LogRow } from './log-and-feedback-rows.js';
-import type { Continuity } from './rewinds.js';
-import type { LoadedSchedules, PastPeriodsChange, ScheduleReads } from './schedule-store.js';
-import type { StatisticsStore } from './statistics-store.js';
-import type { Dismissal, StatusStore } from './status-store.js';
-import type { StoreHealth } from './store-health.js';
-import type { Transition, Outcome } from './transitions.js';
-import type { UserStore } from './user-store.js';
+} from './queue-rows.ts';
+import type { FeedbackRow, FeedbackSettlement, LogRow } from './log-and-feedback-rows.ts';
+import type { Continuity } from './rewinds.ts';
+import type { LoadedSchedules, PastPeriodsChange, ScheduleReads } from './schedule-store.ts';
+import type { StatisticsStore } from './statistics-store.ts';
+import type { Dismissal, StatusStore } from './status-store.ts';
+import type { StoreHealth } from './store-health.ts';
+import type { Transition, Outcome } from './transitions.ts';
+import type { UserStore } from './user-store.ts';
 
 /**
  * The port to the durable queues. One conformance suite runs on every adapter.

@@ -1,4 +1,4 @@
-import type { ReadyKey } from './queue-rows.js';
+import type { ReadyKey } from './queue-rows.ts';
 
 /** Keys before and after all rows. Priorities have 32 bits. */
 export const startOfOrder: ReadyKey = { priority: -(2 ** 31), dueAt: Number.MIN_SAFE_INTEGER, seq: 0 };

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { isId, newId, timeOfId } from '../../../shared/ids.js';
-import { rerunIdOf } from './rerun-id.js';
+import { isId, newId, timeOfId } from '../../../shared/ids.ts';
+import { rerunIdOf } from './rerun-id.ts';
 
 it('gives each ended run one id for its retry, of the time at which it ended', () => {
   const runs = Array.from({ length: 1_000 }, (_, i) => ({ id: newId(), endedAt: 1_800_000_000_000 + i }));

@@ -1,4 +1,4 @@
-import { derivedId } from '../../../shared/ids.js';
+import { derivedId } from '../../../shared/ids.ts';
 
 /**
  * The id of the run that repeats an ended one. It depends on the ended run alone, so the store recognises repeated

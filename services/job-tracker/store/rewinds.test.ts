@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { afterRewind, rewindRecordOf } from './rewinds.js';
+import { afterRewind, rewindRecordOf } from './rewinds.ts';
 
 it('the lost time reaches to the last tracker that has left the former server', () => {
   const event = { noticedAt: 200, lastCommitAt: 100, epoch: 1_000, loss: 'certain' } as const;

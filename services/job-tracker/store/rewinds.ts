@@ -1,4 +1,4 @@
-import type { CatalogRow, CatalogStore } from './catalog/catalog-store.js';
+import type { CatalogRow, CatalogStore } from './catalog/catalog-store.ts';
 
 /** A loss of commits, which is a problem until a user acknowledges it. */
 export interface Loss {

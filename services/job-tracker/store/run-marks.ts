@@ -1,4 +1,4 @@
-import { type PlacementRule, ruleOf } from './placement-rule.js';
+import { type PlacementRule, ruleOf } from './placement-rule.ts';
 
 /** The facts of a run that change between its attempts. The stores keep them in its policy, and read none. */
 export interface Marks {

@@ -12,7 +12,7 @@
  * active replacement of the schedule makes it due again.
  */
 
-import type { EarlierJournal, JournalChange } from './journal-store.js';
+import type { EarlierJournal, JournalChange } from './journal-store.ts';
 
 /** Due time of a parked sleeper. It follows `heldUntil` and `heldByKeyUntil`. */
 export const parkedUntil = 8_640_000_000_000_002;

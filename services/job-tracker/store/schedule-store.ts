@@ -1,9 +1,9 @@
-import type { GroupChoice } from './group-choice.js';
-import type { EndedQueued, NewlyReady, RunPolicy, WorkerIdentity } from './queue-rows.js';
-import type { Admit, Placement, QueuedPlacement } from './transitions.js';
-import type { RanRecord } from './ran-record.js';
-import type { TaskKey } from './task-key.js';
-import type { RunState } from './run-state-store.js';
+import type { GroupChoice } from './group-choice.ts';
+import type { EndedQueued, NewlyReady, RunPolicy, WorkerIdentity } from './queue-rows.ts';
+import type { Admit, Placement, QueuedPlacement } from './transitions.ts';
+import type { RanRecord } from './ran-record.ts';
+import type { TaskKey } from './task-key.ts';
+import type { RunState } from './run-state-store.ts';
 
 /*
  * Schedules in the store. One row for each task_id of a group that has a live schedule; its next fire time is a column.

@@ -1,4 +1,4 @@
-import type { GroupChoice } from './group-choice.js';
+import type { GroupChoice } from './group-choice.ts';
 
 /** Sizes of the time buckets in which counts are kept, in milliseconds. */
 export const [minuteMs, hourMs] = [60_000, 3_600_000] as const;

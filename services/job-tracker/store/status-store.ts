@@ -1,19 +1,19 @@
-import type { HookMark } from '../../../shared/shards/hook-mark.js';
-import type { BackoffCount } from './common/backoff.js';
-import type { JournalQueries } from './journal-store.js';
-import type { EndCause } from '../../../shared/job/ends/end-cause.js';
-import type { GroupChoice } from './group-choice.js';
-import type { AttemptOutcome, InstanceState } from './instance-state.js';
-import type { KeyQueries } from './key-store.js';
-import type { FeedbackRow, StoredLogRow } from './log-and-feedback-rows.js';
-import type { ReadyKey } from './queue-rows.js';
-import type { Inherited } from './queue-rows.js';
-import type { RequestRow } from './request-store.js';
-import type { RunState } from './run-state-store.js';
-import type { ScheduleQueries } from './schedule-store.js';
-import type { QueuePlace } from '../../../shared/grpc/pages.js';
-import type { WaitsFor } from './waits-for.js';
-import type { Marks } from './run-marks.js';
+import type { HookMark } from '../../../shared/shards/hook-mark.ts';
+import type { BackoffCount } from './common/backoff.ts';
+import type { JournalQueries } from './journal-store.ts';
+import type { EndCause } from '../../../shared/job/ends/end-cause.ts';
+import type { GroupChoice } from './group-choice.ts';
+import type { AttemptOutcome, InstanceState } from './instance-state.ts';
+import type { KeyQueries } from './key-store.ts';
+import type { FeedbackRow, StoredLogRow } from './log-and-feedback-rows.ts';
+import type { ReadyKey } from './queue-rows.ts';
+import type { Inherited } from './queue-rows.ts';
+import type { RequestRow } from './request-store.ts';
+import type { RunState } from './run-state-store.ts';
+import type { ScheduleQueries } from './schedule-store.ts';
+import type { QueuePlace } from '../../../shared/grpc/pages.ts';
+import type { WaitsFor } from './waits-for.ts';
+import type { Marks } from './run-marks.ts';
 
 /** Reads for status calls. They run beside the commits on their own snapshot and never delay them. */
 export interface StatusStore extends JournalQueries, ScheduleQueries, KeyQueries {

@@ -1,13 +1,13 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { makeDataFolder } from '../../../shared/disk/data-folder.js';
-import { networkDiskOf } from '../../../shared/disk/network-disk.js';
-import { LtsError, messageOf } from '../../../shared/errors/lts-error.js';
-import { requireNativeBuild } from '../../../shared/failstore/native-build.js';
-import { isHeld, type OwnerLock, requireWritable, takeOwnerLock } from '../../../shared/failstore/owner-lock.js';
-import type { Logger } from '../../../shared/log/logger.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import { makePrivateFolder } from '../../../shared/disk/private-files.js';
+import { makeDataFolder } from '../../../shared/disk/data-folder.ts';
+import { networkDiskOf } from '../../../shared/disk/network-disk.ts';
+import { LtsError, messageOf } from '../../../shared/errors/lts-error.ts';
+import { requireNativeBuild } from '../../../shared/failstore/native-build.ts';
+import { isHeld, type OwnerLock, requireWritable, takeOwnerLock } from '../../../shared/failstore/owner-lock.ts';
+import type { Logger } from '../../../shared/log/logger.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import { makePrivateFolder } from '../../../shared/disk/private-files.ts';
 
 const otherFolder = 'choose another --data-dir (trackers share one only with a ZooKeeper)';
 const drainMark = ' (draining)';

@@ -1,6 +1,6 @@
-import type { Member, RegistryKind } from '../../../shared/registry/registry.js';
-import type { StoreIdentity } from './queue-store.js';
-import type { Loss } from './rewinds.js';
+import type { Member, RegistryKind } from '../../../shared/registry/registry.ts';
+import type { StoreIdentity } from './queue-store.ts';
+import type { Loss } from './rewinds.ts';
 
 /** Result of a check. */
 export interface StoreReport {

@@ -3,11 +3,11 @@
  * from task ids, so each one is converted on its way in, and those of schedules on their way out. The rows of runs get
  * theirs from their keys, by `taskIdOf` and `namesOf`.
  */
-import { forward, methodsOf } from './common/facets.js';
-import type { LoadedPartition, QueueStore } from './queue-store.js';
-import type { StatusStore } from './status-store.js';
-import { givenFormOf, storedFormOf } from './task-key.js';
-import type { Transition } from './transitions.js';
+import { forward, methodsOf } from './common/facets.ts';
+import type { LoadedPartition, QueueStore } from './queue-store.ts';
+import type { StatusStore } from './status-store.ts';
+import { givenFormOf, storedFormOf } from './task-key.ts';
+import type { Transition } from './transitions.ts';
 
 interface OfTask {
   taskId: string;

@@ -1,11 +1,11 @@
-import type { Limit, LimitOutcome } from './group-limits.js';
-import type { PassMessages, PassMessagesOutcome, SendMessage } from './journal-store.js';
-import type { EndCause } from '../../../shared/job/ends/end-cause.js';
-import type { AttemptOutcome, FinalState } from './instance-state.js';
-import type { FreeKey, HeldRun, Hurry, HurryOutcome, LimitKey, Rest } from './key-store.js';
-import type { EndedQueued, NewlyReady, RunPolicy, WorkerIdentity } from './queue-rows.js';
-import type { RequestKey } from './request-store.js';
-import type { MessageOutcome, RunState, Save, SaveOutcome, See, Signal, SignalOutcome } from './run-state-store.js';
+import type { Limit, LimitOutcome } from './group-limits.ts';
+import type { PassMessages, PassMessagesOutcome, SendMessage } from './journal-store.ts';
+import type { EndCause } from '../../../shared/job/ends/end-cause.ts';
+import type { AttemptOutcome, FinalState } from './instance-state.ts';
+import type { FreeKey, HeldRun, Hurry, HurryOutcome, LimitKey, Rest } from './key-store.ts';
+import type { EndedQueued, NewlyReady, RunPolicy, WorkerIdentity } from './queue-rows.ts';
+import type { RequestKey } from './request-store.ts';
+import type { MessageOutcome, RunState, Save, SaveOutcome, See, Signal, SignalOutcome } from './run-state-store.ts';
 import type {
   Alter,
   AlterOutcome,
@@ -18,7 +18,7 @@ import type {
   FireOutcome,
   Release,
   ReleaseOutcome,
-} from './schedule-store.js';
+} from './schedule-store.ts';
 
 /** A change of the queues. */
 export type Transition =

@@ -1,6 +1,6 @@
-import { heldByKeyUntil } from './key-store.js';
-import { parkedUntil } from './run-state-store.js';
-import { heldUntil } from './schedule-store.js';
+import { heldByKeyUntil } from './key-store.ts';
+import { parkedUntil } from './run-state-store.ts';
+import { heldUntil } from './schedule-store.ts';
 
 /**
  * The event that a run waits for in place of a time: the end of another `run` of its schedule, the turn of its `key`, or,

@@ -1,5 +1,5 @@
-import { list, target, text } from '../../../shared/config/kinds.js';
-import type { Allowed } from './allowed.js';
+import { list, target, text } from '../../../shared/config/kinds.ts';
+import type { Allowed } from './allowed.ts';
 
 /** Settings that allow jobs without user runners. Each list is empty by default, which allows nothing. */
 export const allowSettings = {

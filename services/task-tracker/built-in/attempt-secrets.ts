@@ -1,14 +1,14 @@
-import { messageOf } from '../../../shared/errors/lts-error.js';
-import { headerForm, metadataForm } from '../../../shared/job/check-headers.js';
-import { Mask } from '../../../shared/secrets/mask.js';
-import { referencesIn, replaceReferences } from '../../../shared/secrets/references.js';
-import { formsOf, minSecretCharacters } from '../../../shared/secrets/secret-forms.js';
-import type { Secret, Secrets } from '../../../shared/secrets/secrets-file.js';
-import { DoNotRetry } from '../run/outcome.js';
-import type { RunnerContext, RunnerLog } from '../run/runner.js';
-import { plainSecretForms } from './plain-secrets.js';
-import { RunFailed } from './run-failed.js';
-import { type Destination, Targets } from '../../../shared/calls/targets.js';
+import { messageOf } from '../../../shared/errors/lts-error.ts';
+import { headerForm, metadataForm } from '../../../shared/job/check-headers.ts';
+import { Mask } from '../../../shared/secrets/mask.ts';
+import { referencesIn, replaceReferences } from '../../../shared/secrets/references.ts';
+import { formsOf, minSecretCharacters } from '../../../shared/secrets/secret-forms.ts';
+import type { Secret, Secrets } from '../../../shared/secrets/secrets-file.ts';
+import { DoNotRetry } from '../run/outcome.ts';
+import type { RunnerContext, RunnerLog } from '../run/runner.ts';
+import { plainSecretForms } from './plain-secrets.ts';
+import { RunFailed } from './run-failed.ts';
+import { type Destination, Targets } from '../../../shared/calls/targets.ts';
 
 /** Maximum characters that the references of one text may add. Linux accepts no longer variable. */
 const maxInsertedCharacters = 128 * 1024;

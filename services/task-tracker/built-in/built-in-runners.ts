@@ -1,16 +1,16 @@
-import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
-import type { Secrets } from '../../../shared/secrets/secrets-file.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import type { Runner } from '../run/runner.js';
-import type { Allowed } from './allowed.js';
-import type { Connection } from '../../../shared/calls/connections.js';
-import { grpcCallRunner } from './grpc-call-runner.js';
-import { hostNetwork } from '../../../shared/calls/network.js';
-import { Routes } from '../../../shared/calls/routes.js';
-import { scriptRunner } from './script-runner.js';
-import { Targets } from '../../../shared/calls/targets.js';
-import { webCallRunner } from './web-call-runner.js';
-import { ArchiveCache } from './archives/archive-cache.js';
+import { builtInTypes } from '../../../shared/job/built-in-jobs.ts';
+import type { Secrets } from '../../../shared/secrets/secrets-file.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import type { Runner } from '../run/runner.ts';
+import type { Allowed } from './allowed.ts';
+import type { Connection } from '../../../shared/calls/connections.ts';
+import { grpcCallRunner } from './grpc-call-runner.ts';
+import { hostNetwork } from '../../../shared/calls/network.ts';
+import { Routes } from '../../../shared/calls/routes.ts';
+import { scriptRunner } from './script-runner.ts';
+import { Targets } from '../../../shared/calls/targets.ts';
+import { webCallRunner } from './web-call-runner.ts';
+import { ArchiveCache } from './archives/archive-cache.ts';
 
 interface BuiltInDeps {
   secrets: Secrets;

@@ -1,6 +1,6 @@
-import { messageOf } from '../../../shared/errors/lts-error.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import { RunFailed } from './run-failed.js';
+import { messageOf } from '../../../shared/errors/lts-error.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import { RunFailed } from './run-failed.ts';
 
 /** Timeouts that all calls have, in milliseconds. 0 means the default. */
 export interface CallLimits {

@@ -1,6 +1,6 @@
-import type { Mask } from '../../../shared/secrets/mask.js';
-import { capText, maxTextBytes } from '../../../shared/text/cap-text.js';
-import { sizedMark } from '../../../shared/text/truncated.js';
+import type { Mask } from '../../../shared/secrets/mask.ts';
+import { capText, maxTextBytes } from '../../../shared/text/cap-text.ts';
+import { sizedMark } from '../../../shared/text/truncated.ts';
 
 /**
  * Characters that a runner keeps of a longer result: enough to mask a secret that spans the report's truncation point.

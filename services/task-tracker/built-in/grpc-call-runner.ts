@@ -1,25 +1,25 @@
 import type { Socket } from 'node:net';
 import { type Client, Metadata, type ServiceError, status } from '@grpc/grpc-js';
-import { formatAddress } from '../../../shared/config/address.js';
-import { messageOf } from '../../../shared/errors/lts-error.js';
-import type { GrpcCall__Output } from '../../../shared/grpc/generated/lts/v1/GrpcCall.js';
-import { openOutsideClient } from '../../../shared/grpc/outside-client.js';
-import { noSecrets, type Secrets } from '../../../shared/secrets/secrets-file.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import { traceHeaders } from '../../../shared/trace/trace-context.js';
-import { DoNotRetry, Outcome } from '../run/outcome.js';
-import type { Runner, RunnerContext } from '../run/runner.js';
-import { timeoutOf, withTimeLimit } from './call-time.js';
-import { asCutResult, maxKeptCharacters } from './cut-result.js';
-import { cancelOn } from './grpc-reflection.js';
-import { readSchema } from './grpc-schema.js';
-import { maskedRunner } from './masked-runner.js';
-import type { Route, Routes } from '../../../shared/calls/routes.js';
-import { RunFailed } from './run-failed.js';
-import { requireSendable } from './sendable-headers.js';
-import type { Destination } from '../../../shared/calls/targets.js';
-import { timeValues } from './time-values.js';
-import { shardHeaders } from './shard-headers.js';
+import { formatAddress } from '../../../shared/config/address.ts';
+import { messageOf } from '../../../shared/errors/lts-error.ts';
+import type { GrpcCall__Output } from '../../../shared/grpc/generated/lts/v1/GrpcCall.ts';
+import { openOutsideClient } from '../../../shared/grpc/outside-client.ts';
+import { noSecrets, type Secrets } from '../../../shared/secrets/secrets-file.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import { traceHeaders } from '../../../shared/trace/trace-context.ts';
+import { DoNotRetry, Outcome } from '../run/outcome.ts';
+import type { Runner, RunnerContext } from '../run/runner.ts';
+import { timeoutOf, withTimeLimit } from './call-time.ts';
+import { asCutResult, maxKeptCharacters } from './cut-result.ts';
+import { cancelOn } from './grpc-reflection.ts';
+import { readSchema } from './grpc-schema.ts';
+import { maskedRunner } from './masked-runner.ts';
+import type { Route, Routes } from '../../../shared/calls/routes.ts';
+import { RunFailed } from './run-failed.ts';
+import { requireSendable } from './sendable-headers.ts';
+import type { Destination } from '../../../shared/calls/targets.ts';
+import { timeValues } from './time-values.ts';
+import { shardHeaders } from './shard-headers.ts';
 
 /** Status codes for which a retry does not help. */
 const permanentCodes = new Set<status>([

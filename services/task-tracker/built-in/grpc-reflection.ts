@@ -7,7 +7,7 @@ import {
 } from '@bufbuild/protobuf/wkt';
 import { type Client, type Metadata, status } from '@grpc/grpc-js';
 import protobuf from 'protobufjs';
-import { DoNotRetry } from '../run/outcome.js';
+import { DoNotRetry } from '../run/outcome.ts';
 
 /** The parts of grpc.reflection.v1 that are needed. v1alpha is the same on the wire. */
 const { root } = protobuf.parse(

@@ -1,8 +1,8 @@
 import { fromBinary, fromJson, type JsonValue, type Registry, toBinary, toJson } from '@bufbuild/protobuf';
-import { messageOf } from '../../../shared/errors/lts-error.js';
-import { isRounded, parseExactly } from '../../../shared/text/exact-json.js';
-import { DoNotRetry } from '../run/outcome.js';
-import { type ReflectionDeps, ServerTypes } from './grpc-reflection.js';
+import { messageOf } from '../../../shared/errors/lts-error.ts';
+import { isRounded, parseExactly } from '../../../shared/text/exact-json.ts';
+import { DoNotRetry } from '../run/outcome.ts';
+import { type ReflectionDeps, ServerTypes } from './grpc-reflection.ts';
 
 /** Maximum number of types in fields of type Any for which the server is asked in one call. */
 const maxAskedTypes = 32;

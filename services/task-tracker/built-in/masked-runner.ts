@@ -1,12 +1,12 @@
-import { TargetRefused } from '../../../shared/calls/call-failed.js';
-import type { Mask } from '../../../shared/secrets/mask.js';
-import type { Secrets } from '../../../shared/secrets/secrets-file.js';
-import { DoNotRetry, Outcome, RetryLater } from '../run/outcome.js';
-import type { Runner, RunnerContext, RunnerLog } from '../run/runner.js';
-import { messageOfError } from '../run/error-text.js';
-import { messageOfValue } from '../run/value-text.js';
-import { AttemptSecrets } from './attempt-secrets.js';
-import { RunFailed } from './run-failed.js';
+import { TargetRefused } from '../../../shared/calls/call-failed.ts';
+import type { Mask } from '../../../shared/secrets/mask.ts';
+import type { Secrets } from '../../../shared/secrets/secrets-file.ts';
+import { DoNotRetry, Outcome, RetryLater } from '../run/outcome.ts';
+import type { Runner, RunnerContext, RunnerLog } from '../run/runner.ts';
+import { messageOfError } from '../run/error-text.ts';
+import { messageOfValue } from '../run/value-text.ts';
+import { AttemptSecrets } from './attempt-secrets.ts';
+import { RunFailed } from './run-failed.ts';
 
 /** A built-in runner. It masks only the texts that it truncates, before it does so. */
 export type SecretRunner = (context: RunnerContext, secrets: AttemptSecrets) => Promise<string | Outcome | undefined>;

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { noSecrets } from '../../../shared/secrets/secrets-file.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { shells } from '../../../test/kit/run-script.js';
-import { contextOf } from '../../../test/kit/runner-context.js';
-import { systemPart } from '../../../test/kit/system-parts.js';
-import { scriptRunner } from './script-runner.js';
+import { noSecrets } from '../../../shared/secrets/secrets-file.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { shells } from '../../../test/kit/run-script.ts';
+import { contextOf } from '../../../test/kit/runner-context.ts';
+import { systemPart } from '../../../test/kit/system-parts.ts';
+import { scriptRunner } from './script-runner.ts';
 
 const proc = systemPart('proc');
 const hold = (ms: number): string =>

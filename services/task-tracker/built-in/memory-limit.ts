@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
-import { amountsOf } from '../../../shared/job/resources.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import { endProcesses, processesOf, type ProcessTree } from './process-tree.js';
+import { amountsOf } from '../../../shared/job/resources.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import { endProcesses, processesOf, type ProcessTree } from './process-tree.ts';
 
 const intervalMs = 200;
 

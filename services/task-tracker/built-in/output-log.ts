@@ -1,8 +1,8 @@
 import { stripVTControlCharacters } from 'node:util';
-import type { Mask } from '../../../shared/secrets/mask.js';
-import { cutMark } from '../../../shared/text/truncated.js';
-import type { RunnerLog } from '../run/runner.js';
-import { asCutResult, maxKeptCharacters } from './cut-result.js';
+import type { Mask } from '../../../shared/secrets/mask.ts';
+import { cutMark } from '../../../shared/text/truncated.ts';
+import type { RunnerLog } from '../run/runner.ts';
+import { asCutResult, maxKeptCharacters } from './cut-result.ts';
 
 /** The newest lines that are kept for the message of a failure. */
 const lastLines = 90;

@@ -1,10 +1,10 @@
 // Needs Linux or macOS: it runs sh.
 import { expect, it } from 'vitest';
-import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { Mask } from '../../../shared/secrets/mask.js';
-import { run } from '../../../test/kit/run-script.js';
-import { contextOf } from '../../../test/kit/runner-context.js';
-import { plainSecretForms } from './plain-secrets.js';
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import { Mask } from '../../../shared/secrets/mask.ts';
+import { run } from '../../../test/kit/run-script.ts';
+import { contextOf } from '../../../test/kit/runner-context.ts';
+import { plainSecretForms } from './plain-secrets.ts';
 
 it.each<[Record<string, string>, string, string[]]>([
   [{ API_TOKEN: 'tok3n\n' }, 'echo $API_TOKEN', ['***']],

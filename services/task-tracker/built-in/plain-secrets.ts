@@ -1,5 +1,5 @@
-import { formsOf, urlPasswordsIn } from '../../../shared/secrets/secret-forms.js';
-import type { RunnerJob } from '../run/runner.js';
+import { formsOf, urlPasswordsIn } from '../../../shared/secrets/secret-forms.ts';
+import type { RunnerJob } from '../run/runner.ts';
 
 /** Names of variables and headers whose values are secrets. PWD alone is the working folder. */
 const secretName = /pass|secret|token|key|auth|cookie|credential|[-_]pwd$|(?:^|[-_])sig(?:nature)?$/i;

@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import type { Clock } from '../../../shared/time/clock.js';
+import type { Clock } from '../../../shared/time/clock.ts';
 
 /** The processes of one run. */
 export interface ProcessTree {

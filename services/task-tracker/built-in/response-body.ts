@@ -1,9 +1,9 @@
 import type { IncomingMessage } from 'node:http';
 import { pipeline, type Transform } from 'node:stream';
 import { createBrotliDecompress, createInflateRaw, createUnzip } from 'node:zlib';
-import { messageOf } from '../../../shared/errors/lts-error.js';
-import { DoNotRetry } from '../run/outcome.js';
-import { maxKeptCharacters } from './cut-result.js';
+import { messageOf } from '../../../shared/errors/lts-error.ts';
+import { DoNotRetry } from '../run/outcome.ts';
+import { maxKeptCharacters } from './cut-result.ts';
 
 /** Maximum decompressed size. A few kilobytes can unpack to gigabytes, which would keep the worker busy. */
 const maxUnpackedBytes = 256 * 1024 * 1024;

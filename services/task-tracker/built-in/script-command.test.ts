@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { findProgram } from './script-command.js';
+import { findProgram } from './script-command.ts';
 
 it('finds a program by its name without .exe on Windows, and only there', () => {
   const folder = mkdtempSync(join(tmpdir(), 'lts-programs-'));

@@ -1,10 +1,10 @@
 import { accessSync, closeSync, constants, existsSync, openSync, readSync, realpathSync, statSync } from 'node:fs';
 import { basename, delimiter, dirname, extname, isAbsolute, join, sep } from 'node:path';
-import type { Script__Output } from '../../../shared/grpc/generated/lts/v1/Script.js';
-import { readShebang, type Shebang } from '../../../shared/text/shebang.js';
-import { DoNotRetry } from '../run/outcome.js';
-import type { Allowed } from './allowed.js';
-import { RunFailed } from './run-failed.js';
+import type { Script__Output } from '../../../shared/grpc/generated/lts/v1/Script.ts';
+import { readShebang, type Shebang } from '../../../shared/text/shebang.ts';
+import { DoNotRetry } from '../run/outcome.ts';
+import type { Allowed } from './allowed.ts';
+import { RunFailed } from './run-failed.ts';
 
 /** The command that runs a script. */
 export interface ScriptCommand {

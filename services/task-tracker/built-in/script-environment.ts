@@ -1,11 +1,11 @@
-import { messageOf } from '../../../shared/errors/lts-error.js';
-import { isTruncatedResult, truncationOf } from '../../../shared/text/truncated.js';
-import { traceHeaders } from '../../../shared/trace/trace-context.js';
-import { DoNotRetry } from '../run/outcome.js';
-import type { RunnerContext, RunnerLog } from '../run/runner.js';
-import type { ScriptFiles } from './script-files.js';
-import type { HostUser } from './script-user.js';
-import { timeValues } from './time-values.js';
+import { messageOf } from '../../../shared/errors/lts-error.ts';
+import { isTruncatedResult, truncationOf } from '../../../shared/text/truncated.ts';
+import { traceHeaders } from '../../../shared/trace/trace-context.ts';
+import { DoNotRetry } from '../run/outcome.ts';
+import type { RunnerContext, RunnerLog } from '../run/runner.ts';
+import type { ScriptFiles } from './script-files.ts';
+import type { HostUser } from './script-user.ts';
+import { timeValues } from './time-values.ts';
 
 /** Variables that scripts inherit from the worker. All others are withheld, since some are secrets. */
 export const inheritedNames = ['PATH', 'LANG', 'LC_ALL', 'TZ', 'TMPDIR'] as const;

@@ -1,7 +1,7 @@
 import { chmodSync, chownSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { HostUser } from './script-user.js';
+import type { HostUser } from './script-user.ts';
 
 /** Temporary files of one attempt, which only the user of the script can read. */
 export class ScriptFiles {

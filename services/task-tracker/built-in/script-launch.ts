@@ -1,6 +1,6 @@
-import { DoNotRetry } from '../run/outcome.js';
-import { findProgram } from './script-command.js';
-import type { HostUser } from './script-user.js';
+import { DoNotRetry } from '../run/outcome.ts';
+import { findProgram } from './script-command.ts';
+import type { HostUser } from './script-user.ts';
 
 /** A process to start. */
 export interface Launch {

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, constants, fchownSync, openSync } from 'node:fs';
 import { Socket } from 'node:net';
-import type { HostUser } from './script-user.js';
+import type { HostUser } from './script-user.ts';
 
 /** Pipes for standard input, output and error of a program. */
 export interface ScriptPipes {

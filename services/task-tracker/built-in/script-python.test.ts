@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { nothing, run } from '../../../test/kit/run-script.js';
-import { systemPart } from '../../../test/kit/system-parts.js';
+import { nothing, run } from '../../../test/kit/run-script.ts';
+import { systemPart } from '../../../test/kit/system-parts.ts';
 
 it('a script can be in Python, with line ends of Windows', async () => {
   const program = systemPart('python');

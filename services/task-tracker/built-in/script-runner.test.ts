@@ -3,17 +3,17 @@ import { chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, wri
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { type Clock, systemClock } from '../../../shared/time/clock.js';
-import { eventually } from '../../../test/kit/eventually.js';
-import { nothing, refusal, run, shells } from '../../../test/kit/run-script.js';
-import { contextOf, type TestContext } from '../../../test/kit/runner-context.js';
-import { capText } from '../../../shared/text/cap-text.js';
-import { Outcome, RetryLater } from '../run/outcome.js';
-import { RunAborted } from '../run/runner.js';
-import type { Allowed } from './allowed.js';
-import { processesOf } from './process-tree.js';
-import { RunFailed } from './run-failed.js';
-import { scriptRunner } from './script-runner.js';
+import { type Clock, systemClock } from '../../../shared/time/clock.ts';
+import { eventually } from '../../../test/kit/eventually.ts';
+import { nothing, refusal, run, shells } from '../../../test/kit/run-script.ts';
+import { contextOf, type TestContext } from '../../../test/kit/runner-context.ts';
+import { capText } from '../../../shared/text/cap-text.ts';
+import { Outcome, RetryLater } from '../run/outcome.ts';
+import { RunAborted } from '../run/runner.ts';
+import type { Allowed } from './allowed.ts';
+import { processesOf } from './process-tree.ts';
+import { RunFailed } from './run-failed.ts';
+import { scriptRunner } from './script-runner.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lts-scripts-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

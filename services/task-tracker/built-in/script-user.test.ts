@@ -3,11 +3,11 @@ import { chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import type { Script } from '../../../shared/grpc/generated/lts/v1/Script.js';
-import { refusal, run, shells } from '../../../test/kit/run-script.js';
-import { systemPart } from '../../../test/kit/system-parts.js';
-import type { Allowed } from './allowed.js';
-import { asUser } from './script-launch.js';
+import type { Script } from '../../../shared/grpc/generated/lts/v1/Script.ts';
+import { refusal, run, shells } from '../../../test/kit/run-script.ts';
+import { systemPart } from '../../../test/kit/system-parts.ts';
+import type { Allowed } from './allowed.ts';
+import { asUser } from './script-launch.ts';
 
 systemPart('setpriv');
 

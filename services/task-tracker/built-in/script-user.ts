@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { userInfo } from 'node:os';
-import { messageOf } from '../../../shared/errors/lts-error.js';
-import { DoNotRetry } from '../run/outcome.js';
-import type { Allowed } from './allowed.js';
+import { messageOf } from '../../../shared/errors/lts-error.ts';
+import { DoNotRetry } from '../run/outcome.ts';
+import type { Allowed } from './allowed.ts';
 
 /** A user of this host. */
 export interface HostUser {

@@ -1,4 +1,4 @@
-import type { Shard } from '../run/runner.js';
+import type { Shard } from '../run/runner.ts';
 
 /** Returns the headers that tell a server which shard to process. Headers cannot hold any text, hence the encoding. */
 export function shardHeaders({ index, count, parameter }: Shard): Record<string, string> {

@@ -1,4 +1,4 @@
-import type { RunnerContext } from '../run/runner.js';
+import type { RunnerContext } from '../run/runner.ts';
 
 /** Returns the times of a run as text, by the names of their headers. Scripts get them as variables in upper case. */
 export function timeValues({ scheduledTime, period }: RunnerContext): Record<string, string> {

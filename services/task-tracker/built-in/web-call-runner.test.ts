@@ -2,16 +2,16 @@ import { createServer, type IncomingHttpHeaders, type Server, type ServerRespons
 import type { AddressInfo } from 'node:net';
 import { brotliCompressSync, deflateRawSync, deflateSync, gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import type { WebCall } from '../../../shared/grpc/generated/lts/v1/WebCall.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { contextOf, type TestContext } from '../../../test/kit/runner-context.js';
-import { capText } from '../../../shared/text/cap-text.js';
-import { DoNotRetry, Outcome, RetryLater } from '../run/outcome.js';
-import { hostNetwork, type Network } from '../../../shared/calls/network.js';
-import { Routes } from '../../../shared/calls/routes.js';
-import { Targets } from '../../../shared/calls/targets.js';
-import { webCallRunner } from './web-call-runner.js';
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { WebCall } from '../../../shared/grpc/generated/lts/v1/WebCall.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { contextOf, type TestContext } from '../../../test/kit/runner-context.ts';
+import { capText } from '../../../shared/text/cap-text.ts';
+import { DoNotRetry, Outcome, RetryLater } from '../run/outcome.ts';
+import { hostNetwork, type Network } from '../../../shared/calls/network.ts';
+import { Routes } from '../../../shared/calls/routes.ts';
+import { Targets } from '../../../shared/calls/targets.ts';
+import { webCallRunner } from './web-call-runner.ts';
 
 interface Received {
   method: string;

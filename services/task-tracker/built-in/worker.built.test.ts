@@ -1,12 +1,12 @@
 import { afterEach, expect, it } from 'vitest';
-import { eventually } from '../../../test/kit/eventually.js';
-import { taskOf } from '../../../test/kit/fake-tracker-for-workers.js';
-import { loadSettings } from '../../../shared/config/load-settings.js';
-import { silentLogger } from '../../../shared/log/logger.js';
-import { cleanUp, fakeTracker, folder, startWorker } from '../../../test/kit/worker.js';
-import { startAgent } from '../app.js';
-import { agentSettings } from '../config.js';
-import { makeRunnerTable } from '../run/runner-table.js';
+import { eventually } from '../../../test/kit/eventually.ts';
+import { taskOf } from '../../../test/kit/fake-tracker-for-workers.ts';
+import { loadSettings } from '../../../shared/config/load-settings.ts';
+import { silentLogger } from '../../../shared/log/logger.ts';
+import { cleanUp, fakeTracker, folder, startWorker } from '../../../test/kit/worker.ts';
+import { startAgent } from '../app.ts';
+import { agentSettings } from '../config.ts';
+import { makeRunnerTable } from '../run/runner-table.ts';
 
 afterEach(cleanUp);
 

@@ -1,11 +1,11 @@
 import type { AsyncResource } from 'node:async_hooks';
-import type { JournalEntry } from '../../../shared/workflow/journal.js';
-import type { UnreadFailures } from '../parts/unread-failures.js';
-import type { PromiseUse } from './promise-use.js';
-import type { Quota } from '../../../shared/workflow/durable/run-limits.js';
-import type { StepPolicy } from './step-options.js';
-import type { StepContext } from './types.js';
-import type { WaitOrder } from '../../../shared/workflow/durable/step-ends.js';
+import type { JournalEntry } from '../../../shared/workflow/journal.ts';
+import type { UnreadFailures } from '../parts/unread-failures.ts';
+import type { PromiseUse } from './promise-use.ts';
+import type { Quota } from '../../../shared/workflow/durable/run-limits.ts';
+import type { StepPolicy } from './step-options.ts';
+import type { StepContext } from './types.ts';
+import type { WaitOrder } from '../../../shared/workflow/durable/step-ends.ts';
 
 export interface StepOrder extends StepPolicy {
   work: (step: StepContext) => unknown;

@@ -1,13 +1,13 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
-import type { Call, Order, StepOrder } from './call.js';
-import { skippedStepText } from '../../../shared/workflow/durable/resume-journal.js';
-import { resultBytes, RunLimits, tooManySteps } from '../../../shared/workflow/durable/run-limits.js';
-import { spanOf } from '../../../shared/workflow/durable/step-ends.js';
-import { type WaitCall, Waits } from './waits.js';
+import type { Call, Order, StepOrder } from './call.ts';
+import { skippedStepText } from '../../../shared/workflow/durable/resume-journal.ts';
+import { resultBytes, RunLimits, tooManySteps } from '../../../shared/workflow/durable/run-limits.ts';
+import { spanOf } from '../../../shared/workflow/durable/step-ends.ts';
+import { type WaitCall, Waits } from './waits.ts';
 import { setMaxListeners } from 'node:events';
-import { messageOf } from '../../../shared/errors/lts-error.js';
-import { maxSleepMs } from '../../../shared/job/run-state.js';
-import type { Clock, Timer } from '../../../shared/time/clock.js';
+import { messageOf } from '../../../shared/errors/lts-error.ts';
+import { maxSleepMs } from '../../../shared/job/run-state.ts';
+import type { Clock, Timer } from '../../../shared/time/clock.ts';
 import {
   hasFailedParts,
   isFailure,
@@ -16,16 +16,16 @@ import {
   type JournalEntry,
   jsonOfEntry,
   sleepMessage,
-} from '../../../shared/workflow/journal.js';
-import { UnreadFailures } from '../parts/unread-failures.js';
-import type { JobContext } from '../run/job-context.js';
-import { noteCause } from '../run/noted-cause.js';
-import { DoNotRetry, Outcome } from '../run/outcome.js';
-import { endingOf } from '../run/settle.js';
-import { JournalWriter } from './journal-writer.js';
-import { tryStep } from './try-step.js';
-import { type StepContext, StepFailed } from './types.js';
-import { PromiseUse } from './promise-use.js';
+} from '../../../shared/workflow/journal.ts';
+import { UnreadFailures } from '../parts/unread-failures.ts';
+import type { JobContext } from '../run/job-context.ts';
+import { noteCause } from '../run/noted-cause.ts';
+import { DoNotRetry, Outcome } from '../run/outcome.ts';
+import { endingOf } from '../run/settle.ts';
+import { JournalWriter } from './journal-writer.ts';
+import { tryStep } from './try-step.ts';
+import { type StepContext, StepFailed } from './types.ts';
+import { PromiseUse } from './promise-use.ts';
 
 type End = { value: unknown } | { error: unknown };
 

@@ -2,11 +2,11 @@
  * `runParts` in a durable run. Outside of steps, its wait is a step: so other branches go on meanwhile, races end as they did
  * the first time, and a retry knows which steps have followed failed parts. The results always come from the JobTracker.
  */
-import { batchWaitPrefix } from '../../../shared/workflow/journal.js';
-import type { JobContext } from '../run/job-context.js';
-import type { EndedParts } from '../run/runner.js';
-import type { DurableAttempt } from './durable-attempt.js';
-import type { DurableContext } from './types.js';
+import { batchWaitPrefix } from '../../../shared/workflow/journal.ts';
+import type { JobContext } from '../run/job-context.ts';
+import type { EndedParts } from '../run/runner.ts';
+import type { DurableAttempt } from './durable-attempt.ts';
+import type { DurableContext } from './types.ts';
 
 export function durableBatches(
   context: JobContext,

@@ -1,6 +1,6 @@
-import type { RunMessage__Output as Message } from '../../../shared/grpc/generated/lts/v1/RunMessage.js';
-import { maxSignals } from '../../../shared/job/run-state.js';
-import type { JobContext } from '../run/job-context.js';
+import type { RunMessage__Output as Message } from '../../../shared/grpc/generated/lts/v1/RunMessage.ts';
+import { maxSignals } from '../../../shared/job/run-state.ts';
+import type { JobContext } from '../run/job-context.ts';
 
 const keyOf = ({ name, message_id: id }: Message): string => `${name}\n${id}`;
 

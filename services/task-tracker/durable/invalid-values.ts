@@ -3,12 +3,12 @@
  * becomes a failed step: the runner's `catch` can compensate, and each replay takes the same way.
  */
 import { AsyncResource } from 'node:async_hooks';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { InvalidName } from '../../../shared/job/names/name-rule.js';
-import { durationFields } from '../../../shared/job/new-fields.js';
-import { DoNotRetry } from '../run/outcome.js';
-import type { Order } from './call.js';
-import type { DurableAttempt } from './durable-attempt.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { InvalidName } from '../../../shared/job/names/name-rule.ts';
+import { durationFields } from '../../../shared/job/new-fields.ts';
+import { DoNotRetry } from '../run/outcome.ts';
+import type { Order } from './call.ts';
+import type { DurableAttempt } from './durable-attempt.ts';
 
 /** The error for the end of a sleep, or the timeout of a wait, that is no time and no duration. */
 export class InvalidTime extends Error {}

@@ -1,15 +1,15 @@
 /* The calls that store and read the journal of one attempt. */
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import type { Reason } from '../../../shared/errors/reasons.js';
-import type { JournalAnswer__Output } from '../../../shared/grpc/generated/lts/v1/JournalAnswer.js';
-import type { JournalSave } from '../../../shared/grpc/generated/lts/v1/JournalSave.js';
-import type { RunMessage } from '../../../shared/grpc/generated/lts/v1/RunMessage.js';
-import { foreignCheckpointText, missingStepsText } from '../../../shared/workflow/durable/resume-journal.js';
-import { type Journal, readJournal } from '../../../shared/workflow/journal.js';
-import { type JournalChunk, wholeJournal } from '../../../shared/workflow/journal-chunks.js';
-import type { SendCheckpoint } from '../run/checkpoints.js';
-import type { JobContext } from '../run/job-context.js';
-import { DoNotRetry } from '../run/outcome.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import type { Reason } from '../../../shared/errors/reasons.ts';
+import type { JournalAnswer__Output } from '../../../shared/grpc/generated/lts/v1/JournalAnswer.ts';
+import type { JournalSave } from '../../../shared/grpc/generated/lts/v1/JournalSave.ts';
+import type { RunMessage } from '../../../shared/grpc/generated/lts/v1/RunMessage.ts';
+import { foreignCheckpointText, missingStepsText } from '../../../shared/workflow/durable/resume-journal.ts';
+import { type Journal, readJournal } from '../../../shared/workflow/journal.ts';
+import { type JournalChunk, wholeJournal } from '../../../shared/workflow/journal-chunks.ts';
+import type { SendCheckpoint } from '../run/checkpoints.ts';
+import type { JobContext } from '../run/job-context.ts';
+import { DoNotRetry } from '../run/outcome.ts';
 
 /** Size from which the chunks of a save go into further calls. */
 const maxCallLength = 512 * 1024;

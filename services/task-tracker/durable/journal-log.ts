@@ -1,13 +1,13 @@
-import type { RunMessage } from '../../../shared/grpc/generated/lts/v1/RunMessage.js';
+import type { RunMessage } from '../../../shared/grpc/generated/lts/v1/RunMessage.ts';
 import {
   type Format1Until,
   type JournalFields,
   JournalRecords,
-} from '../../../shared/workflow/durable/journal-records.js';
-import type { JournalEntry } from '../../../shared/workflow/journal.js';
-import type { ChunkedJournal, JournalRecord } from '../../../shared/workflow/journal-chunks.js';
-import type { JobContext } from '../run/job-context.js';
-import { JournalSender } from './journal-calls.js';
+} from '../../../shared/workflow/durable/journal-records.ts';
+import type { JournalEntry } from '../../../shared/workflow/journal.ts';
+import type { ChunkedJournal, JournalRecord } from '../../../shared/workflow/journal-chunks.ts';
+import type { JobContext } from '../run/job-context.ts';
+import { JournalSender } from './journal-calls.ts';
 
 /** The entries of a journal, and their saves. It takes format 2 when all nodes know it, or when format 1 is full. */
 export class JournalLog {

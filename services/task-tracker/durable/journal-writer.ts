@@ -1,19 +1,19 @@
-import { messageOf } from '../../../shared/errors/lts-error.js';
-import type { RunMessage } from '../../../shared/grpc/generated/lts/v1/RunMessage.js';
-import { refuseStoredWaits } from '../parts/refused-runs.js';
-import type { JobContext } from '../run/job-context.js';
-import { JournalLog } from './journal-log.js';
-import type { JournalFields } from '../../../shared/workflow/durable/journal-records.js';
+import { messageOf } from '../../../shared/errors/lts-error.ts';
+import type { RunMessage } from '../../../shared/grpc/generated/lts/v1/RunMessage.ts';
+import { refuseStoredWaits } from '../parts/refused-runs.ts';
+import type { JobContext } from '../run/job-context.ts';
+import { JournalLog } from './journal-log.ts';
+import type { JournalFields } from '../../../shared/workflow/durable/journal-records.ts';
 import {
   failedAtOf,
   isUnfollowedFailure,
   resumeJournal,
   stepKeyOf,
-} from '../../../shared/workflow/durable/resume-journal.js';
-import type { Journal, JournalEntry } from '../../../shared/workflow/journal.js';
-import { recordsOfRead, unreadEnding } from '../../../shared/workflow/unread-parts.js';
-import type { DecodedJob } from '../run/decoded-job.js';
-import { DoNotRetry } from '../run/outcome.js';
+} from '../../../shared/workflow/durable/resume-journal.ts';
+import type { Journal, JournalEntry } from '../../../shared/workflow/journal.ts';
+import { recordsOfRead, unreadEnding } from '../../../shared/workflow/unread-parts.ts';
+import type { DecodedJob } from '../run/decoded-job.ts';
+import { DoNotRetry } from '../run/outcome.ts';
 
 /** Keeps the journal of a durable run. */
 export class JournalWriter {

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import { PromiseUse } from './promise-use.js';
+import { PromiseUse } from './promise-use.ts';
 
 it.each<[string, boolean, (loser: Promise<unknown>) => unknown]>([
   ['is left alone', false, () => undefined],

@@ -1,8 +1,8 @@
-import type { RetryPolicy__Output } from '../../../shared/grpc/generated/lts/v1/RetryPolicy.js';
-import { type RetryLaw, retryLawOf } from '../../../shared/job/ends/retry-delay.js';
-import { flag, message, milliseconds, refuse, whole } from '../../../shared/job/field-checks.js';
-import { retryPolicyCheck } from '../../../shared/job/job-fields.js';
-import type { StepOptions } from './types.js';
+import type { RetryPolicy__Output } from '../../../shared/grpc/generated/lts/v1/RetryPolicy.ts';
+import { type RetryLaw, retryLawOf } from '../../../shared/job/ends/retry-delay.ts';
+import { flag, message, milliseconds, refuse, whole } from '../../../shared/job/field-checks.ts';
+import { retryPolicyCheck } from '../../../shared/job/job-fields.ts';
+import type { StepOptions } from './types.ts';
 
 /** The checked options of a step. Those that were not given are missing. */
 export interface StepPolicy {

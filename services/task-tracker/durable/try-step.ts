@@ -1,20 +1,20 @@
-import type { DecodedJob } from '../run/decoded-job.js';
-import { timedOut } from '../../../shared/job/failure-output.js';
-import { entryAfterFailure, type FailedTry } from '../../../shared/workflow/durable/step-ends.js';
-import type { StepPolicy } from './step-options.js';
-import type { Clock, Timer } from '../../../shared/time/clock.js';
-import { delayOf } from '../../../shared/time/relative-time.js';
-import type { JournalEntry, StepError } from '../../../shared/workflow/journal.js';
-import { isError, messageOfError } from '../run/error-text.js';
-import { reportStepError } from '../run/hooks.js';
-import type { JobContext } from '../run/job-context.js';
-import { completed } from '../run/lazy-result.js';
-import { DoNotRetry, Outcome, Postpone, RetryLater } from '../run/outcome.js';
-import { resultJson } from '../run/result-json.js';
-import type { RunnerContext } from '../run/runner.js';
-import { endingOf } from '../run/settle.js';
-import { minStopWaitMs } from '../session/stopping-runs.js';
-import type { StepContext } from './types.js';
+import type { DecodedJob } from '../run/decoded-job.ts';
+import { timedOut } from '../../../shared/job/failure-output.ts';
+import { entryAfterFailure, type FailedTry } from '../../../shared/workflow/durable/step-ends.ts';
+import type { StepPolicy } from './step-options.ts';
+import type { Clock, Timer } from '../../../shared/time/clock.ts';
+import { delayOf } from '../../../shared/time/relative-time.ts';
+import type { JournalEntry, StepError } from '../../../shared/workflow/journal.ts';
+import { isError, messageOfError } from '../run/error-text.ts';
+import { reportStepError } from '../run/hooks.ts';
+import type { JobContext } from '../run/job-context.ts';
+import { completed } from '../run/lazy-result.ts';
+import { DoNotRetry, Outcome, Postpone, RetryLater } from '../run/outcome.ts';
+import { resultJson } from '../run/result-json.ts';
+import type { RunnerContext } from '../run/runner.ts';
+import { endingOf } from '../run/settle.ts';
+import { minStopWaitMs } from '../session/stopping-runs.ts';
+import type { StepContext } from './types.ts';
 
 export interface StepTry extends StepPolicy {
   name: string;

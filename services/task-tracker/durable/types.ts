@@ -1,9 +1,9 @@
-import { shareClass } from '../../../shared/errors/share-class.js';
-import type { JobInput } from '../../../shared/job/new-job.js';
-import type { StepError } from '../../../shared/workflow/journal.js';
-import type { Duration } from '../../../shared/job/new-fields.js';
-import { DoNotRetry, type Outcome, type RetryWhen } from '../run/outcome.js';
-import type { RunnerContext } from '../run/runner.js';
+import { shareClass } from '../../../shared/errors/share-class.ts';
+import type { JobInput } from '../../../shared/job/new-job.ts';
+import type { StepError } from '../../../shared/workflow/journal.ts';
+import type { Duration } from '../../../shared/job/new-fields.ts';
+import { DoNotRetry, type Outcome, type RetryWhen } from '../run/outcome.ts';
+import type { RunnerContext } from '../run/runner.ts';
 
 /** A value as it comes back from JSON: a Date is a string. */
 export type AsJson<T> = T extends { toJSON(): infer Json }

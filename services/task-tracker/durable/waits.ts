@@ -1,8 +1,8 @@
-import { SignalTakers, spanOf, valueOfWait, type WaitOrder } from '../../../shared/workflow/durable/step-ends.js';
-import type { JournalEntry, StepError } from '../../../shared/workflow/journal.js';
-import type { JobContext } from '../run/job-context.js';
-import { Inbox } from './inbox.js';
-import type { JournalWriter } from './journal-writer.js';
+import { SignalTakers, spanOf, valueOfWait, type WaitOrder } from '../../../shared/workflow/durable/step-ends.ts';
+import type { JournalEntry, StepError } from '../../../shared/workflow/journal.ts';
+import type { JobContext } from '../run/job-context.ts';
+import { Inbox } from './inbox.ts';
+import type { JournalWriter } from './journal-writer.ts';
 
 export interface WaitCall {
   name: string;

@@ -1,18 +1,18 @@
 /* `runParts`. The JobTracker knows the parts of each batch, so the worker only gives parts, waits and reads. */
-import type { BatchResult__Output } from '../../../shared/grpc/generated/lts/v1/BatchResult.js';
-import type { ReadBatchRequest } from '../../../shared/grpc/generated/lts/v1/ReadBatchRequest.js';
-import type { ReadBatchResponse__Output } from '../../../shared/grpc/generated/lts/v1/ReadBatchResponse.js';
-import { message, whole } from '../../../shared/job/field-checks.js';
-import { InvalidName, nameCheck } from '../../../shared/job/names/name-rule.js';
-import { isTruncatedResult, truncationOf } from '../../../shared/text/truncated.js';
-import { maxParallelParts } from '../../../shared/workflow/batches.js';
-import { failForDeletedRun } from '../run/noted-cause.js';
-import { DoNotRetry } from '../run/outcome.js';
-import type { BatchOptions, EndedParts, PartResult, RunnerContext } from '../run/runner.js';
-import type { OwnerCalls } from './owner-calls.js';
-import { PartWindow } from './part-window.js';
-import type { PartsOwner } from './parts-owner.js';
-import type { RunParts } from './run-parts.js';
+import type { BatchResult__Output } from '../../../shared/grpc/generated/lts/v1/BatchResult.ts';
+import type { ReadBatchRequest } from '../../../shared/grpc/generated/lts/v1/ReadBatchRequest.ts';
+import type { ReadBatchResponse__Output } from '../../../shared/grpc/generated/lts/v1/ReadBatchResponse.ts';
+import { message, whole } from '../../../shared/job/field-checks.ts';
+import { InvalidName, nameCheck } from '../../../shared/job/names/name-rule.ts';
+import { isTruncatedResult, truncationOf } from '../../../shared/text/truncated.ts';
+import { maxParallelParts } from '../../../shared/workflow/batches.ts';
+import { failForDeletedRun } from '../run/noted-cause.ts';
+import { DoNotRetry } from '../run/outcome.ts';
+import type { BatchOptions, EndedParts, PartResult, RunnerContext } from '../run/runner.ts';
+import type { OwnerCalls } from './owner-calls.ts';
+import { PartWindow } from './part-window.ts';
+import type { PartsOwner } from './parts-owner.ts';
+import type { RunParts } from './run-parts.ts';
 
 type Page = Promise<ReadBatchResponse__Output>;
 type GivenParts = Parameters<RunnerContext['runParts']>[1];

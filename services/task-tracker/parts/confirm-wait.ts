@@ -1,11 +1,11 @@
 /* The checks at the end of a wait for parts. */
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { endCauseOf } from '../../../shared/job/ends/end-cause.js';
-import { noteCause } from '../run/noted-cause.js';
-import type { InstanceState } from '../../../shared/grpc/generated/lts/v1/InstanceState.js';
-import { DoNotRetry } from '../run/outcome.js';
-import { findInstance, unlessNotFound } from './find-instance.js';
-import type { OwnerCalls } from './owner-calls.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { endCauseOf } from '../../../shared/job/ends/end-cause.ts';
+import { noteCause } from '../run/noted-cause.ts';
+import type { InstanceState } from '../../../shared/grpc/generated/lts/v1/InstanceState.ts';
+import { DoNotRetry } from '../run/outcome.ts';
+import { findInstance, unlessNotFound } from './find-instance.ts';
+import type { OwnerCalls } from './owner-calls.ts';
 
 interface Waiter {
   instanceId: string;

@@ -1,9 +1,9 @@
-import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
-import { givenFields, submissionFields } from '../../../shared/job/given-fields.js';
-import type { NamedPart, RunnerContext } from '../run/runner.js';
-import { unlessNotFound } from './find-instance.js';
-import type { OwnerCalls } from './owner-calls.js';
-import type { RunParts } from './run-parts.js';
+import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.ts';
+import { givenFields, submissionFields } from '../../../shared/job/given-fields.ts';
+import type { NamedPart, RunnerContext } from '../run/runner.ts';
+import { unlessNotFound } from './find-instance.ts';
+import type { OwnerCalls } from './owner-calls.ts';
+import type { RunParts } from './run-parts.ts';
 
 export type CopyContext = Pick<RunnerContext, 'signal' | 'job'> & { calls: OwnerCalls; parts: RunParts };
 

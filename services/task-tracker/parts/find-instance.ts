@@ -1,11 +1,11 @@
-import { toLtsError } from '../../../shared/errors/lts-error.js';
-import { type EndCause, endCauseOf, isForDeletedRun } from '../../../shared/job/ends/end-cause.js';
-import { failForDeletedRun } from '../run/noted-cause.js';
-import type { Attempt__Output } from '../../../shared/grpc/generated/lts/v1/Attempt.js';
-import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
-import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { maxRepeats } from '../../../shared/job/repeats.js';
-import type { OwnerCalls } from './owner-calls.js';
+import { toLtsError } from '../../../shared/errors/lts-error.ts';
+import { type EndCause, endCauseOf, isForDeletedRun } from '../../../shared/job/ends/end-cause.ts';
+import { failForDeletedRun } from '../run/noted-cause.ts';
+import type { Attempt__Output } from '../../../shared/grpc/generated/lts/v1/Attempt.ts';
+import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.ts';
+import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import { maxRepeats } from '../../../shared/job/repeats.ts';
+import type { OwnerCalls } from './owner-calls.ts';
 
 /** Id and group of a job. */
 export interface JobRef {

@@ -1,6 +1,6 @@
-import type { DecodedJob } from '../run/decoded-job.js';
-import type { JobContext } from '../run/job-context.js';
-import { earlierRuns } from './find-instance.js';
+import type { DecodedJob } from '../run/decoded-job.ts';
+import type { JobContext } from '../run/job-context.ts';
+import { earlierRuns } from './find-instance.ts';
 
 /**
  * Returns a text that a run shares with the runs that it repeats, as far as these are kept.

@@ -1,10 +1,10 @@
 /* Parts that are jobs of their own. They take the fields of a step, and follow its rules. */
-import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { stepJobCheck } from '../../../shared/job/job-fields.js';
-import { checkPartName } from '../../../shared/job/names/name-rule.js';
-import { jobInNamespace } from '../../../shared/namespace/groups.js';
-import { inNamespace, namespaceOf } from '../../../shared/namespace/names.js';
-import type { JobPart } from '../run/runner.js';
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import { stepJobCheck } from '../../../shared/job/job-fields.ts';
+import { checkPartName } from '../../../shared/job/names/name-rule.ts';
+import { jobInNamespace } from '../../../shared/namespace/groups.ts';
+import { inNamespace, namespaceOf } from '../../../shared/namespace/names.ts';
+import type { JobPart } from '../run/runner.ts';
 
 export function isGivenAsJob(part: object): part is JobPart {
   return (part as Partial<JobPart> | undefined)?.as_job === true;

@@ -1,5 +1,5 @@
-import type { EndedStep__Output } from '../../../shared/grpc/generated/lts/v1/EndedStep.js';
-import type { OwnerCalls } from './owner-calls.js';
+import type { EndedStep__Output } from '../../../shared/grpc/generated/lts/v1/EndedStep.ts';
+import type { OwnerCalls } from './owner-calls.ts';
 
 /** Pauses between polls, in milliseconds. Polling is only the fallback for missed reports. */
 const firstPauseMs = 1_000;

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { oldestFirst, type ReadPage } from './oldest-first.js';
+import { oldestFirst, type ReadPage } from './oldest-first.ts';
 
 it.each([
   [0, []],

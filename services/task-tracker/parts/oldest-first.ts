@@ -1,4 +1,4 @@
-import type { PartResult } from '../run/runner.js';
+import type { PartResult } from '../run/runner.ts';
 
 /** Maximum size of the results cached between the two passes, and the overhead of one result, in bytes. */
 const maxKeptBytes = 32 * 1024 * 1024;

@@ -2,9 +2,9 @@ import { once } from 'node:events';
 import { createServer, type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { answerProtocolCheck } from '../../../test/kit/answer-protocol-check.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { OwnerCalls } from './owner-calls.js';
+import { answerProtocolCheck } from '../../../test/kit/answer-protocol-check.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { OwnerCalls } from './owner-calls.ts';
 
 it('repeats a call that a proxy resets, as nginx does when its gateway dies', async () => {
   let tries = 0;

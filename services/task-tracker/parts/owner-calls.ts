@@ -1,15 +1,15 @@
-import { fromGrpcError } from '../../../shared/errors/grpc-status.js';
-import type { JournalSave } from '../../../shared/grpc/generated/lts/v1/JournalSave.js';
-import { isInProcess } from '../../../shared/grpc/in-process.js';
-import { type Reason, reasons } from '../../../shared/errors/reasons.js';
-import type { Raw } from '../../../shared/grpc/contract.js';
-import type { RequestOf, ResponseOf, UnaryName } from '../../../shared/grpc/methods.js';
-import type { UnaryCall } from '../../../shared/grpc/unary-call.js';
-import { backoffMs } from '../../../shared/time/backoff.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import { withSpareTries } from './spare-tries.js';
-import { StepNews } from './step-news.js';
-import { Semaphore } from '../../../shared/semaphore.js';
+import { fromGrpcError } from '../../../shared/errors/grpc-status.ts';
+import type { JournalSave } from '../../../shared/grpc/generated/lts/v1/JournalSave.ts';
+import { isInProcess } from '../../../shared/grpc/in-process.ts';
+import { type Reason, reasons } from '../../../shared/errors/reasons.ts';
+import type { Raw } from '../../../shared/grpc/contract.ts';
+import type { RequestOf, ResponseOf, UnaryName } from '../../../shared/grpc/methods.ts';
+import type { UnaryCall } from '../../../shared/grpc/unary-call.ts';
+import { backoffMs } from '../../../shared/time/backoff.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import { withSpareTries } from './spare-tries.ts';
+import { StepNews } from './step-news.ts';
+import { Semaphore } from '../../../shared/semaphore.ts';
 
 const callTimeoutMs = 30_000;
 /**
@@ -175,10 +175,10 @@ function payloadBytes({
 async function connect(address: string, access: string | undefined, isOwn: boolean, clock: Clock): Promise<Connection> {
   const [{ rawContract }, { openClient, openStreamClient }, { answerOf, startCall }, { SaveFrames }] =
     await Promise.all([
-      import('../../../shared/grpc/contract.js'),
-      import('../../../shared/grpc/channel.js'),
-      import('../../../shared/grpc/unary-call.js'),
-      import('./save-frames.js'),
+      import('../../../shared/grpc/contract.ts'),
+      import('../../../shared/grpc/channel.ts'),
+      import('../../../shared/grpc/unary-call.ts'),
+      import('./save-frames.ts'),
     ]);
   const client = (isOwn ? openStreamClient : openClient)(rawContract.JobService, address, access);
   const frames = new SaveFrames(client, clock, isInProcess(address));

@@ -1,16 +1,16 @@
-import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { checkPartJob } from '../../../shared/job/check-job.js';
-import { inNamespace, namespaceOf } from '../../../shared/namespace/names.js';
-import { traceFields } from '../../../shared/trace/trace-context.js';
-import { rootForJobs, rootForPlainParts } from '../../../shared/workflow/passed-root.js';
-import { partStepName, proxyOf } from '../../../shared/workflow/step-elsewhere.js';
-import { DoNotRetry } from '../run/outcome.js';
-import type { JobPart, NamedPart } from '../run/runner.js';
-import { keysOfSteps, withoutKeys } from '../workflow/step-job.js';
-import { checkedJobOf, isElsewhere, isGivenAsJob } from './job-part.js';
-import type { PartsOwner } from './parts-owner.js';
-import type { Part } from './send-parts.js';
-import { checkPartName } from '../../../shared/job/names/name-rule.js';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
+import { checkPartJob } from '../../../shared/job/check-job.ts';
+import { inNamespace, namespaceOf } from '../../../shared/namespace/names.ts';
+import { traceFields } from '../../../shared/trace/trace-context.ts';
+import { rootForJobs, rootForPlainParts } from '../../../shared/workflow/passed-root.ts';
+import { partStepName, proxyOf } from '../../../shared/workflow/step-elsewhere.ts';
+import { DoNotRetry } from '../run/outcome.ts';
+import type { JobPart, NamedPart } from '../run/runner.ts';
+import { keysOfSteps, withoutKeys } from '../workflow/step-job.ts';
+import { checkedJobOf, isElsewhere, isGivenAsJob } from './job-part.ts';
+import type { PartsOwner } from './parts-owner.ts';
+import type { Part } from './send-parts.ts';
+import { checkPartName } from '../../../shared/job/names/name-rule.ts';
 
 /** The position of a part in its runner: `wait_number` and `origin` of its parent. */
 export interface PartPlace {

@@ -2,9 +2,9 @@
  * `max_parallel` of a batch. The worker gives parts in turns, each as large as the room that the JobTracker reports. That
  * counts the stored parts, so the limit also holds for an attempt that follows a lost worker.
  */
-import { maxParallelParts } from '../../../shared/workflow/batches.js';
-import type { NamedPart } from '../run/runner.js';
-import { isElsewhere, isGivenAsJob } from './job-part.js';
+import { maxParallelParts } from '../../../shared/workflow/batches.ts';
+import type { NamedPart } from '../run/runner.ts';
+import { isElsewhere, isGivenAsJob } from './job-part.ts';
 
 type Parts = Iterable<NamedPart> | AsyncIterable<NamedPart>;
 

@@ -1,6 +1,6 @@
-import type { RootRun } from '../../../shared/grpc/generated/lts/v1/RootRun.js';
-import type { FixedPeriod } from '../../../shared/calendar/data-period.js';
-import type { TraceContext } from '../../../shared/trace/trace-context.js';
+import type { RootRun } from '../../../shared/grpc/generated/lts/v1/RootRun.ts';
+import type { FixedPeriod } from '../../../shared/calendar/data-period.ts';
+import type { TraceContext } from '../../../shared/trace/trace-context.ts';
 
 /** The run that has the parts. */
 export interface PartsOwner {

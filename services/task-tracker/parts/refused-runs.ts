@@ -2,13 +2,13 @@
  * Stored runs that only a worker of 0.25.0 can finish: those that depend on `waitForParts`, or have parts without names.
  * They fail before they add anything, and keep their data for that worker.
  */
-import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
-import { type Journal, partsWaitPrefix } from '../../../shared/workflow/journal.js';
-import { partIdOf } from '../../../shared/workflow/part-id.js';
-import type { DecodedJob } from '../run/decoded-job.js';
-import type { JobContext } from '../run/job-context.js';
-import { DoNotRetry } from '../run/outcome.js';
-import { earlierRuns, findInstance } from './find-instance.js';
+import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.ts';
+import { type Journal, partsWaitPrefix } from '../../../shared/workflow/journal.ts';
+import { partIdOf } from '../../../shared/workflow/part-id.ts';
+import type { DecodedJob } from '../run/decoded-job.ts';
+import type { JobContext } from '../run/job-context.ts';
+import { DoNotRetry } from '../run/outcome.ts';
+import { earlierRuns, findInstance } from './find-instance.ts';
 
 const upgradeStep =
   'retry this run with --only-failed on a worker of 0.25.0 with its former code, as "What you must do" of 0.26.0 in the changelog says';

@@ -1,13 +1,13 @@
-import { maxRepeats } from '../../../shared/job/repeats.js';
-import { failForDeletedRun } from '../run/noted-cause.js';
-import { PartSurvey } from '../../../shared/workflow/part-survey.js';
-import { journalPrefix, readJournal } from '../../../shared/workflow/journal.js';
-import { wholeJournal } from '../../../shared/workflow/journal-chunks.js';
-import { batchOf } from '../../../shared/workflow/batches.js';
-import { DoNotRetry } from '../run/outcome.js';
-import type { RunnerContext } from '../run/runner.js';
-import { copiedPartOf, type CopyContext, PartCopies, readWhole } from './copy-parts.js';
-import { refuseStoredWaits } from './refused-runs.js';
+import { maxRepeats } from '../../../shared/job/repeats.ts';
+import { failForDeletedRun } from '../run/noted-cause.ts';
+import { PartSurvey } from '../../../shared/workflow/part-survey.ts';
+import { journalPrefix, readJournal } from '../../../shared/workflow/journal.ts';
+import { wholeJournal } from '../../../shared/workflow/journal-chunks.ts';
+import { batchOf } from '../../../shared/workflow/batches.ts';
+import { DoNotRetry } from '../run/outcome.ts';
+import type { RunnerContext } from '../run/runner.ts';
+import { copiedPartOf, type CopyContext, PartCopies, readWhole } from './copy-parts.ts';
+import { refuseStoredWaits } from './refused-runs.ts';
 
 type Context = CopyContext & Pick<RunnerContext, 'log' | 'save'>;
 

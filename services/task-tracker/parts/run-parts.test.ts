@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { newId } from '../../../shared/ids.js';
-import { settle, VirtualClock } from '../../../test/kit/virtual-clock.js';
-import { Outcome } from '../run/outcome.js';
-import type { OwnerCalls } from './owner-calls.js';
-import type { PartsOwner } from './parts-owner.js';
-import { RunParts } from './run-parts.js';
-import { StepNews } from './step-news.js';
+import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.ts';
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
+import { newId } from '../../../shared/ids.ts';
+import { settle, VirtualClock } from '../../../test/kit/virtual-clock.ts';
+import { Outcome } from '../run/outcome.ts';
+import type { OwnerCalls } from './owner-calls.ts';
+import type { PartsOwner } from './parts-owner.ts';
+import { RunParts } from './run-parts.ts';
+import { StepNews } from './step-news.ts';
 
 const accepted: SubmitResult = { outcome: 'SUBMIT_OUTCOME_ACCEPTED' };
 const refused = (reason: string): SubmitResult => ({ outcome: 'SUBMIT_OUTCOME_REJECTED', reason, message: 'no' });

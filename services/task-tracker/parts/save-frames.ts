@@ -1,10 +1,10 @@
 import { status, type StatusObject } from '@grpc/grpc-js';
-import { FrameStream } from '../../../shared/grpc/frame-stream.js';
-import type { JobServiceClient } from '../../../shared/grpc/generated/lts/v1/JobService.js';
-import type { JournalSave } from '../../../shared/grpc/generated/lts/v1/JournalSave.js';
-import type { RequestOf, ResponseOf } from '../../../shared/grpc/methods.js';
-import { answerOf } from '../../../shared/grpc/unary-call.js';
-import type { Clock } from '../../../shared/time/clock.js';
+import { FrameStream } from '../../../shared/grpc/frame-stream.ts';
+import type { JobServiceClient } from '../../../shared/grpc/generated/lts/v1/JobService.ts';
+import type { JournalSave } from '../../../shared/grpc/generated/lts/v1/JournalSave.ts';
+import type { RequestOf, ResponseOf } from '../../../shared/grpc/methods.ts';
+import { answerOf } from '../../../shared/grpc/unary-call.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
 
 type Request = Required<RequestOf<'JobService/SaveJournals'>>;
 type Response = ResponseOf<'JobService/SaveJournals'>;

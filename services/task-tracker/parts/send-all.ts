@@ -1,7 +1,7 @@
-import { InvalidName } from '../../../shared/job/names/name-rule.js';
-import type { OwnerCalls } from './owner-calls.js';
-import type { PartsOwner } from './parts-owner.js';
-import { type Part, sendParts } from './send-parts.js';
+import { InvalidName } from '../../../shared/job/names/name-rule.ts';
+import type { OwnerCalls } from './owner-calls.ts';
+import type { PartsOwner } from './parts-owner.ts';
+import { type Part, sendParts } from './send-parts.ts';
 
 /** Limits of one call. Other jobs of the group wait for its commit. */
 const maxBatchParts = 125;

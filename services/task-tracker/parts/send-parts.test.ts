@@ -1,13 +1,13 @@
 import type { Server, ServiceDefinition } from '@grpc/grpc-js';
 import { afterEach, expect, it } from 'vitest';
-import { rawContract } from '../../../shared/grpc/contract.js';
-import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { createHandlers } from '../../../shared/grpc/handlers.js';
-import { createServer, listen } from '../../../shared/grpc/listen.js';
-import { silentLogger } from '../../../shared/log/logger.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { OwnerCalls } from './owner-calls.js';
-import { sendParts } from './send-parts.js';
+import { rawContract } from '../../../shared/grpc/contract.ts';
+import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.ts';
+import { createHandlers } from '../../../shared/grpc/handlers.ts';
+import { createServer, listen } from '../../../shared/grpc/listen.ts';
+import { silentLogger } from '../../../shared/log/logger.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { OwnerCalls } from './owner-calls.ts';
+import { sendParts } from './send-parts.ts';
 
 const servers: Server[] = [];
 const never = new AbortController().signal;

@@ -1,10 +1,10 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { endCauseOf } from '../../../shared/job/ends/end-cause.js';
-import { noteCause } from '../run/noted-cause.js';
-import type { Reason } from '../../../shared/errors/reasons.js';
-import type { SubmitJobsResponse__Output } from '../../../shared/grpc/generated/lts/v1/SubmitJobsResponse.js';
-import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { isTransient, type OwnerCalls } from './owner-calls.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { endCauseOf } from '../../../shared/job/ends/end-cause.ts';
+import { noteCause } from '../run/noted-cause.ts';
+import type { Reason } from '../../../shared/errors/reasons.ts';
+import type { SubmitJobsResponse__Output } from '../../../shared/grpc/generated/lts/v1/SubmitJobsResponse.ts';
+import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.ts';
+import { isTransient, type OwnerCalls } from './owner-calls.ts';
 
 /** A part to send. */
 export interface Part {

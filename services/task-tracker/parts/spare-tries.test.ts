@@ -3,12 +3,12 @@ import { createServer, type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { answerProtocolCheck } from '../../../test/kit/answer-protocol-check.js';
-import { eventually } from '../../../test/kit/eventually.js';
-import { VirtualClock } from '../../../test/kit/virtual-clock.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { Checkpoints } from '../run/checkpoints.js';
-import { OwnerCalls } from './owner-calls.js';
+import { answerProtocolCheck } from '../../../test/kit/answer-protocol-check.ts';
+import { eventually } from '../../../test/kit/eventually.ts';
+import { VirtualClock } from '../../../test/kit/virtual-clock.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { Checkpoints } from '../run/checkpoints.ts';
+import { OwnerCalls } from './owner-calls.ts';
 
 /** Begins a save at a proxy that answers only on demand. */
 async function beginSave(isRelayed: boolean) {

@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../../../shared/time/clock.js';
+import type { Clock, Timer } from '../../../shared/time/clock.ts';
 
 const firstPauseMs = 1_000;
 /** Factor by which the pauses grow, so that a slow tracker gets few copies. */

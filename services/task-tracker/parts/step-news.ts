@@ -1,4 +1,4 @@
-import type { EndedStep__Output } from '../../../shared/grpc/generated/lts/v1/EndedStep.js';
+import type { EndedStep__Output } from '../../../shared/grpc/generated/lts/v1/EndedStep.ts';
 
 /**
  * Called with the end of a step. Undefined means that the parts must be listed, because they changed or reports may

@@ -1,6 +1,6 @@
 import { inspect } from 'node:util';
-import { unreadPartsText } from '../../../shared/workflow/unread-parts.js';
-import type { EndedParts } from '../run/runner.js';
+import { unreadPartsText } from '../../../shared/workflow/unread-parts.ts';
+import type { EndedParts } from '../run/runner.ts';
 
 /** Printing it, or storing it as JSON, reads nothing. It is no plain object, because the worker reads those in a result. */
 class Summary implements EndedParts {

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import type { LogLine } from '../../../shared/grpc/generated/lts/v1/LogLine.js';
-import { VirtualClock } from '../../../test/kit/virtual-clock.js';
-import { BizLogs } from './biz-logs.js';
-import type { LineStore } from './line-store.js';
+import type { LogLine } from '../../../shared/grpc/generated/lts/v1/LogLine.ts';
+import { VirtualClock } from '../../../test/kit/virtual-clock.ts';
+import { BizLogs } from './biz-logs.ts';
+import type { LineStore } from './line-store.ts';
 
 /** A line store in memory with room for so many chunks. */
 function memory(room: number): LineStore & { chunks: Map<string, LogLine[]> } {

@@ -1,12 +1,12 @@
-import type { LogLine } from '../../../shared/grpc/generated/lts/v1/LogLine.js';
-import type { LogsAck__Output } from '../../../shared/grpc/generated/lts/v1/LogsAck.js';
-import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequest.js';
-import type { Clock, Timer } from '../../../shared/time/clock.js';
-import { Pacer } from '../../../shared/time/pacer.js';
-import { keyOf } from '../session/attempts.js';
-import type { LineStore } from './line-store.js';
-import type { ResultStream } from './results.js';
-import { WaitingTails } from './waiting-tails.js';
+import type { LogLine } from '../../../shared/grpc/generated/lts/v1/LogLine.ts';
+import type { LogsAck__Output } from '../../../shared/grpc/generated/lts/v1/LogsAck.ts';
+import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequest.ts';
+import type { Clock, Timer } from '../../../shared/time/clock.ts';
+import { Pacer } from '../../../shared/time/pacer.ts';
+import { keyOf } from '../session/attempts.ts';
+import type { LineStore } from './line-store.ts';
+import type { ResultStream } from './results.ts';
+import { WaitingTails } from './waiting-tails.ts';
 
 const maxWaitingLines = 25_000;
 const maxWaitingChars = 4 * 1024 * 1024;

@@ -1,5 +1,5 @@
-import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.js';
-import type { EndCause } from '../../../shared/job/ends/end-cause.js';
+import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.ts';
+import type { EndCause } from '../../../shared/job/ends/end-cause.ts';
 
 /** Outcome of a run, unless it is a SUCCESS without a message. */
 export interface EndDetails {

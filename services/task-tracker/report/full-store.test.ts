@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import type { FailStore } from '../../../shared/failstore/fail-store.js';
-import { type LogFields, type Logger, silentLogger } from '../../../shared/log/logger.js';
-import { FailStoreLines } from './line-store.js';
-import { FailStoreResults } from './result-store.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import type { FailStore } from '../../../shared/failstore/fail-store.ts';
+import { type LogFields, type Logger, silentLogger } from '../../../shared/log/logger.ts';
+import { FailStoreLines } from './line-store.ts';
+import { FailStoreResults } from './result-store.ts';
 
 it.each([
   ['results', (store: FailStore, log: Logger) => new FailStoreResults(store, log)],

@@ -1,9 +1,9 @@
-import type { FailStore } from '../../../shared/failstore/fail-store.js';
-import type { LogLine } from '../../../shared/grpc/generated/lts/v1/LogLine.js';
-import { newId } from '../../../shared/ids.js';
-import type { Logger } from '../../../shared/log/logger.js';
-import { Outage } from '../../../shared/log/outage.js';
-import { systemClock } from '../../../shared/time/clock.js';
+import type { FailStore } from '../../../shared/failstore/fail-store.ts';
+import type { LogLine } from '../../../shared/grpc/generated/lts/v1/LogLine.ts';
+import { newId } from '../../../shared/ids.ts';
+import type { Logger } from '../../../shared/log/logger.ts';
+import { Outage } from '../../../shared/log/outage.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
 
 /** A chunk of lines on this disk. */
 export interface StoredLines {

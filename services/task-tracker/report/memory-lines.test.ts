@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { MemoryLines } from './line-store.js';
+import { MemoryLines } from './line-store.ts';
 
 const chunk = (text: string): { text: string }[] => [{ text: text.repeat(87) }];
 

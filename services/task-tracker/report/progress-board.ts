@@ -1,6 +1,6 @@
-import type { AttemptProgress } from '../../../shared/grpc/generated/lts/v1/AttemptProgress.js';
-import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequest.js';
-import type { Clock, Timer } from '../../../shared/time/clock.js';
+import type { AttemptProgress } from '../../../shared/grpc/generated/lts/v1/AttemptProgress.ts';
+import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequest.ts';
+import type { Clock, Timer } from '../../../shared/time/clock.ts';
 
 const frameIntervalMs = 100;
 const maxLinesPerFrame = 1_000;

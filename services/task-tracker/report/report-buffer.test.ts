@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { settle, VirtualClock } from '../../../test/kit/virtual-clock.js';
-import type { Run } from '../run/run.js';
-import type { ToStream } from '../session/messages.js';
-import { ReportBuffer } from './report-buffer.js';
+import { settle, VirtualClock } from '../../../test/kit/virtual-clock.ts';
+import type { Run } from '../run/run.ts';
+import type { ToStream } from '../session/messages.ts';
+import { ReportBuffer } from './report-buffer.ts';
 
 /** A buffer whose runs have just written lines in many ticks, and the texts of the messages since then. */
 async function busyBuffer() {

@@ -1,8 +1,8 @@
-import type { Clock } from '../../../shared/time/clock.js';
-import { Pacer } from '../../../shared/time/pacer.js';
-import type { Run } from '../run/run.js';
-import type { BegunRun, RunLine, RunProgress, ToStream } from '../session/messages.js';
-import { EndedBatchWriter } from './ended-batch.js';
+import type { Clock } from '../../../shared/time/clock.ts';
+import { Pacer } from '../../../shared/time/pacer.ts';
+import type { Run } from '../run/run.ts';
+import type { BegunRun, RunLine, RunProgress, ToStream } from '../session/messages.ts';
+import { EndedBatchWriter } from './ended-batch.ts';
 
 /** Duration of a tick in milliseconds after which its results are sent before it ends. */
 const longTickMs = 5;

@@ -1,9 +1,9 @@
-import type { FailStore } from '../../../shared/failstore/fail-store.js';
-import type { TaskResult } from '../../../shared/grpc/generated/lts/v1/TaskResult.js';
-import type { Logger } from '../../../shared/log/logger.js';
-import { Outage } from '../../../shared/log/outage.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { withStoredCause } from './stored-cause.js';
+import type { FailStore } from '../../../shared/failstore/fail-store.ts';
+import type { TaskResult } from '../../../shared/grpc/generated/lts/v1/TaskResult.ts';
+import type { Logger } from '../../../shared/log/logger.ts';
+import { Outage } from '../../../shared/log/outage.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { withStoredCause } from './stored-cause.ts';
 
 /** A result, with what the inventory of the next incarnation must say about its attempt. */
 export type StoredResult = TaskResult & { addedParts?: true };

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import type { TaskResult } from '../../../shared/grpc/generated/lts/v1/TaskResult.js';
-import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequest.js';
-import { silentLogger } from '../../../shared/log/logger.js';
-import { VirtualClock } from '../../../test/kit/virtual-clock.js';
-import { Attempts, keyOf } from '../session/attempts.js';
-import { Results } from './results.js';
+import type { TaskResult } from '../../../shared/grpc/generated/lts/v1/TaskResult.ts';
+import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequest.ts';
+import { silentLogger } from '../../../shared/log/logger.ts';
+import { VirtualClock } from '../../../test/kit/virtual-clock.ts';
+import { Attempts, keyOf } from '../session/attempts.ts';
+import { Results } from './results.ts';
 
 /** A book whose disk takes results while `room` is true. */
 function setUp(stored: TaskResult[] = []): {

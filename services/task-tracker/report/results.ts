@@ -1,12 +1,12 @@
-import type { ResultRefusal__Output } from '../../../shared/grpc/generated/lts/v1/ResultRefusal.js';
-import type { ResultsAck__Output } from '../../../shared/grpc/generated/lts/v1/ResultsAck.js';
-import type { TaskResult } from '../../../shared/grpc/generated/lts/v1/TaskResult.js';
-import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequest.js';
-import type { Logger } from '../../../shared/log/logger.js';
-import { backoffMs } from '../../../shared/time/backoff.js';
-import type { Clock, Timer } from '../../../shared/time/clock.js';
-import { type Attempt, type Attempts, keyOf } from '../session/attempts.js';
-import type { ResultStore, StoredResult } from './result-store.js';
+import type { ResultRefusal__Output } from '../../../shared/grpc/generated/lts/v1/ResultRefusal.ts';
+import type { ResultsAck__Output } from '../../../shared/grpc/generated/lts/v1/ResultsAck.ts';
+import type { TaskResult } from '../../../shared/grpc/generated/lts/v1/TaskResult.ts';
+import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequest.ts';
+import type { Logger } from '../../../shared/log/logger.ts';
+import { backoffMs } from '../../../shared/time/backoff.ts';
+import type { Clock, Timer } from '../../../shared/time/clock.ts';
+import { type Attempt, type Attempts, keyOf } from '../session/attempts.ts';
+import type { ResultStore, StoredResult } from './result-store.ts';
 
 /** Time after which an unacknowledged result goes to the FailStore, in milliseconds. */
 const storeAfterMs = 1_000;

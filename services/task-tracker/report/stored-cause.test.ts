@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import type { FailStore } from '../../../shared/failstore/fail-store.js';
-import type { TaskResult } from '../../../shared/grpc/generated/lts/v1/TaskResult.js';
-import { silentLogger } from '../../../shared/log/logger.js';
-import { oldMessages } from '../../../test/kit/old-messages.js';
-import { FailStoreResults } from './result-store.js';
+import type { FailStore } from '../../../shared/failstore/fail-store.ts';
+import type { TaskResult } from '../../../shared/grpc/generated/lts/v1/TaskResult.ts';
+import { silentLogger } from '../../../shared/log/logger.ts';
+import { oldMessages } from '../../../test/kit/old-messages.ts';
+import { FailStoreResults } from './result-store.ts';
 
 function causeAfterLoad(result: TaskResult): unknown {
   const entry = {

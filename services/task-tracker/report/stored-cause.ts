@@ -2,8 +2,8 @@
  * A FailStore may hold results of releases before 0.24.0, which have the cause of their end only in their message. The
  * patterns are the texts of those releases. The migrations of 0.26.0 do the same for the store of the JobTrackers.
  */
-import type { TaskResult } from '../../../shared/grpc/generated/lts/v1/TaskResult.js';
-import type { EndCause } from '../../../shared/job/ends/end-cause.js';
+import type { TaskResult } from '../../../shared/grpc/generated/lts/v1/TaskResult.ts';
+import type { EndCause } from '../../../shared/job/ends/end-cause.ts';
 
 const gap =
   'the retention has deleted the run whose succeeded work it should keep; finish that work by hand, or run all of it again';

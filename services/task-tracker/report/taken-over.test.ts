@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { TakenOver } from './taken-over.js';
+import { TakenOver } from './taken-over.ts';
 
 it('reports dead incarnations that Hello did not name, each once, when their results are acknowledged', () => {
   const predecessors = ['a'];

@@ -1,4 +1,4 @@
-import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequest.js';
+import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequest.ts';
 
 /**
  * Incarnations whose FailStore this worker has taken over since its Hello. They are reported once all of their results

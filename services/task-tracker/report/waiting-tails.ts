@@ -1,6 +1,6 @@
-import type { LogLine } from '../../../shared/grpc/generated/lts/v1/LogLine.js';
-import { gapText } from '../../../shared/log/run-log-limit.js';
-import { keyOf } from '../session/attempts.js';
+import type { LogLine } from '../../../shared/grpc/generated/lts/v1/LogLine.ts';
+import { gapText } from '../../../shared/log/run-log-limit.ts';
+import { keyOf } from '../session/attempts.ts';
 
 /**
  * The unsent newest lines of running attempts with long logs. They wait here while the tracker is slow or away, and roll

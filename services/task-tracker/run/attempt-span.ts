@@ -1,6 +1,6 @@
-import type { Tracer } from '../../../shared/trace/open-telemetry.js';
-import { linkState, traceOfJob } from '../../../shared/trace/trace-context.js';
-import type { Run } from './run.js';
+import type { Tracer } from '../../../shared/trace/open-telemetry.ts';
+import { linkState, traceOfJob } from '../../../shared/trace/trace-context.ts';
+import type { Run } from './run.ts';
 
 /**
  * Starts the span `process GROUP` of an attempt. Its parent comes from the job alone: the active context is that of

@@ -1,8 +1,8 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import type { SaveCheckpointRequest } from '../../../shared/grpc/generated/lts/v1/SaveCheckpointRequest.js';
-import { checkStateValue, maxStateBytes } from '../../../shared/job/run-state.js';
-import { plainJson } from '../../../shared/text/plain-json.js';
-import type { OwnerCalls } from '../parts/owner-calls.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import type { SaveCheckpointRequest } from '../../../shared/grpc/generated/lts/v1/SaveCheckpointRequest.ts';
+import { checkStateValue, maxStateBytes } from '../../../shared/job/run-state.ts';
+import { plainJson } from '../../../shared/text/plain-json.ts';
+import type { OwnerCalls } from '../parts/owner-calls.ts';
 
 type AttemptName = Pick<SaveCheckpointRequest, 'instance_id' | 'node_group' | 'fencing_token'>;
 

@@ -1,8 +1,8 @@
-import { readGivenFields, withGivenFields } from '../../../shared/grpc/codecs/job-codec.js';
-import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { isSchedule } from '../../../shared/job/check-schedule.js';
-import { readText } from '../../../shared/text/read-text.js';
-import type { RunnerJob, Shard } from './runner.js';
+import { readGivenFields, withGivenFields } from '../../../shared/grpc/codecs/job-codec.ts';
+import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import { isSchedule } from '../../../shared/job/check-schedule.ts';
+import { readText } from '../../../shared/text/read-text.ts';
+import type { RunnerJob, Shard } from './runner.ts';
 
 /** The single shard of a job without sharding. */
 const singleShard: Shard = { index: 0, count: 1, parameter: '' };

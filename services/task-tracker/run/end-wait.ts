@@ -1,9 +1,9 @@
-import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { readDecision } from '../../../shared/job/run-state.js';
-import { awaitedSignal, waitMsOf } from '../../../shared/job/wait.js';
-import { formatDuration } from '../../../shared/time/duration.js';
-import { Outcome } from './outcome.js';
-import type { RunnerContext } from './runner.js';
+import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import { readDecision } from '../../../shared/job/run-state.ts';
+import { awaitedSignal, waitMsOf } from '../../../shared/job/wait.ts';
+import { formatDuration } from '../../../shared/time/duration.ts';
+import { Outcome } from './outcome.ts';
+import type { RunnerContext } from './runner.ts';
 
 /** Returns the result of a wait. It gets an attempt only with its signal, or after its deadline. */
 export function endWait(job: Job__Output, signals: RunnerContext['signals']): Outcome {

@@ -1,7 +1,7 @@
 import { types } from 'node:util';
-import { DoNotRetry } from './outcome.js';
-import { RunAborted } from './runner.js';
-import { messageOfValue } from './value-text.js';
+import { DoNotRetry } from './outcome.ts';
+import { RunAborted } from './runner.ts';
+import { messageOfValue } from './value-text.ts';
 
 /** Stack frames of this worker, which called the user's code. They and all below them say nothing about the job. */
 const ownFrame =

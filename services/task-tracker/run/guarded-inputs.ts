@@ -1,5 +1,5 @@
-import { isTruncatedResult, truncationOf } from '../../../shared/text/truncated.js';
-import { DoNotRetry } from './outcome.js';
+import { isTruncatedResult, truncationOf } from '../../../shared/text/truncated.ts';
+import { DoNotRetry } from './outcome.ts';
 
 type Inputs = Readonly<Record<string, string>>;
 

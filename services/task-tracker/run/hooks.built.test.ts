@@ -1,10 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { eventually } from '../../../test/kit/eventually.js';
-import { taskOf } from '../../../test/kit/fake-tracker-for-workers.js';
-import { cleanUp, fakeTracker, folder, gate, keepStreamThread, startWorker } from '../../../test/kit/worker.js';
-import { type AroundHook, DoNotRetry, Outcome, Postpone, type Runner, type Runners, withHooks } from '../index.js';
+import { eventually } from '../../../test/kit/eventually.ts';
+import { taskOf } from '../../../test/kit/fake-tracker-for-workers.ts';
+import { cleanUp, fakeTracker, folder, gate, keepStreamThread, startWorker } from '../../../test/kit/worker.ts';
+import { type AroundHook, DoNotRetry, Outcome, Postpone, type Runner, type Runners, withHooks } from '../index.ts';
 
 beforeAll(keepStreamThread);
 afterEach(cleanUp);

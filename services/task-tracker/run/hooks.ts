@@ -1,9 +1,9 @@
-import { unknownOptions } from '../../../shared/config/unknown-options.js';
-import { LtsError, messageOf } from '../../../shared/errors/lts-error.js';
-import { withDeadline } from '../../../shared/time/deadline.js';
-import { originKey } from '../typed/idle-runners.js';
-import { completed } from './lazy-result.js';
-import type { EndedParts, Runner, RunnerContext, Runners, RunnerWithOptions } from './runner.js';
+import { unknownOptions } from '../../../shared/config/unknown-options.ts';
+import { LtsError, messageOf } from '../../../shared/errors/lts-error.ts';
+import { withDeadline } from '../../../shared/time/deadline.ts';
+import { originKey } from '../typed/idle-runners.ts';
+import { completed } from './lazy-result.ts';
+import type { EndedParts, Runner, RunnerContext, Runners, RunnerWithOptions } from './runner.ts';
 
 /**
  * Code around a runner. It calls `next` at most once. What it returns or throws is the outcome; if it returns nothing,

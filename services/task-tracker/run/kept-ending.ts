@@ -4,11 +4,11 @@
  * runner's work, or skip its sleep.
  * An at-most-once run gets that message with its task, so that no failed read can lead to a second call.
  */
-import { findKeptEnding, keptEndingPrefix } from '../../../shared/workflow/kept-ending.js';
-import { attemptsOf } from '../parts/find-instance.js';
-import type { JobContext } from './job-context.js';
-import { Outcome, RetryLater, type RetryWhen } from './outcome.js';
-import type { Run } from './run.js';
+import { findKeptEnding, keptEndingPrefix } from '../../../shared/workflow/kept-ending.ts';
+import { attemptsOf } from '../parts/find-instance.ts';
+import type { JobContext } from './job-context.ts';
+import { Outcome, RetryLater, type RetryWhen } from './outcome.ts';
+import type { Run } from './run.ts';
 
 interface Ending {
   outcome: Run['outcome'];

@@ -1,5 +1,5 @@
 import { types } from 'node:util';
-import { DoNotRetry } from './outcome.js';
+import { DoNotRetry } from './outcome.ts';
 
 /** Levels of lists and plain objects in which a result is searched. */
 const maxDepth = 3;

@@ -2,8 +2,8 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
-import { cleanUp, folder } from '../../../test/kit/worker.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { cleanUp, folder } from '../../../test/kit/worker.ts';
 
 afterEach(cleanUp);
 

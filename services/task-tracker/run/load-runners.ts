@@ -2,9 +2,9 @@ import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { LtsError, messageOf } from '../../../shared/errors/lts-error.js';
-import { type OpenTelemetryApi, tracingProblems } from '../../../shared/trace/open-telemetry.js';
-import type { Runners } from './runner.js';
+import { LtsError, messageOf } from '../../../shared/errors/lts-error.ts';
+import { type OpenTelemetryApi, tracingProblems } from '../../../shared/trace/open-telemetry.ts';
+import type { Runners } from './runner.ts';
 
 /** The URL of a module that is given as a path (from the current folder) or a URL. */
 export function runnersUrl(module: string | URL): string {

@@ -1,6 +1,6 @@
-import { gapText } from '../../../shared/log/run-log-limit.js';
-import type { Clock, Timer } from '../../../shared/time/clock.js';
-import type { RunLine } from '../session/messages.js';
+import { gapText } from '../../../shared/log/run-log-limit.ts';
+import type { Clock, Timer } from '../../../shared/time/clock.ts';
+import type { RunLine } from '../session/messages.ts';
 
 export interface LogSize {
   lines: number;

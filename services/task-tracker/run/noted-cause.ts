@@ -2,9 +2,9 @@
  * The cause with which an attempt fails. It is noted where the library meets it, because runners may catch and reword the
  * error. The abort signal stands for its attempt.
  */
-import type { EndCause } from '../../../shared/job/ends/end-cause.js';
-import { earlierRunGone } from '../../../shared/job/repeats.js';
-import { DoNotRetry } from './outcome.js';
+import type { EndCause } from '../../../shared/job/ends/end-cause.ts';
+import { earlierRunGone } from '../../../shared/job/repeats.ts';
+import { DoNotRetry } from './outcome.ts';
 
 const causes = new WeakMap<AbortSignal, EndCause>();
 

@@ -1,9 +1,9 @@
-import { systemClock } from '../../../shared/time/clock.js';
-import { parseDuration } from '../../../shared/time/duration.js';
-import { keepDelay } from '../../../shared/time/relative-time.js';
-import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.js';
-import { shareClass } from '../../../shared/errors/share-class.js';
-import { jsonText } from './json-text.js';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { parseDuration } from '../../../shared/time/duration.ts';
+import { keepDelay } from '../../../shared/time/relative-time.ts';
+import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.ts';
+import { shareClass } from '../../../shared/errors/share-class.ts';
+import { jsonText } from './json-text.ts';
 
 /** Time of a retry, or end of a sleep: a Date, milliseconds from now, or a duration such as "30s". */
 export type RetryWhen = Date | number | string;

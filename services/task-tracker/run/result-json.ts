@@ -1,6 +1,6 @@
-import { messageOf } from '../../../shared/errors/lts-error.js';
-import { lossyKindOf } from '../../../shared/text/plain-json.js';
-import { toPlain } from './json-text.js';
+import { messageOf } from '../../../shared/errors/lts-error.ts';
+import { lossyKindOf } from '../../../shared/text/plain-json.ts';
+import { toPlain } from './json-text.ts';
 
 const maxNamedMembers = 5;
 

@@ -1,13 +1,13 @@
-import type { LogLevel__Output } from '../../../shared/grpc/generated/lts/v1/LogLevel.js';
-import { logLinesLimits } from '../../../shared/log/run-log-limit.js';
-import { capText } from '../../../shared/text/cap-text.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import type { ReportBuffer } from '../report/report-buffer.js';
-import type { RunLine } from '../session/messages.js';
-import { type LogSize, LogTail } from './log-tail.js';
-import type { RunnerLog } from './runner.js';
-import { messageOfError } from './error-text.js';
-import { messageOfValue } from './value-text.js';
+import type { LogLevel__Output } from '../../../shared/grpc/generated/lts/v1/LogLevel.ts';
+import { logLinesLimits } from '../../../shared/log/run-log-limit.ts';
+import { capText } from '../../../shared/text/cap-text.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import type { ReportBuffer } from '../report/report-buffer.ts';
+import type { RunLine } from '../session/messages.ts';
+import { type LogSize, LogTail } from './log-tail.ts';
+import type { RunnerLog } from './runner.ts';
+import { messageOfError } from './error-text.ts';
+import { messageOfValue } from './value-text.ts';
 
 /** Characters for each line of the limit: 1 MiB for 1,000 lines. */
 const charactersPerLine = (1024 * 1024) / 1_000;

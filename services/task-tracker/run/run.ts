@@ -1,17 +1,17 @@
-import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.js';
-import type { EndCause } from '../../../shared/job/ends/end-cause.js';
-import { notedCause } from './noted-cause.js';
-import type { RunState__Output } from '../../../shared/grpc/generated/lts/v1/RunState.js';
-import type { HookMark } from '../../../shared/shards/hook-mark.js';
-import type { Checkpoints } from './checkpoints.js';
-import type { Span } from '../../../shared/trace/open-telemetry.js';
-import { linkState, type TraceContext, traceOfJob } from '../../../shared/trace/trace-context.js';
-import type { EndDetails } from '../report/ended-batch.js';
-import type { RunParts } from '../parts/run-parts.js';
-import type { AbortReason } from '../session/messages.js';
-import { DecodedJob } from './decoded-job.js';
-import type { RunLog } from './run-log.js';
-import { RunAborted } from './runner.js';
+import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.ts';
+import type { EndCause } from '../../../shared/job/ends/end-cause.ts';
+import { notedCause } from './noted-cause.ts';
+import type { RunState__Output } from '../../../shared/grpc/generated/lts/v1/RunState.ts';
+import type { HookMark } from '../../../shared/shards/hook-mark.ts';
+import type { Checkpoints } from './checkpoints.ts';
+import type { Span } from '../../../shared/trace/open-telemetry.ts';
+import { linkState, type TraceContext, traceOfJob } from '../../../shared/trace/trace-context.ts';
+import type { EndDetails } from '../report/ended-batch.ts';
+import type { RunParts } from '../parts/run-parts.ts';
+import type { AbortReason } from '../session/messages.ts';
+import { DecodedJob } from './decoded-job.ts';
+import type { RunLog } from './run-log.ts';
+import { RunAborted } from './runner.ts';
 
 const failures = new Set<AttemptOutcome__Output>([
   'ATTEMPT_OUTCOME_FAILED',

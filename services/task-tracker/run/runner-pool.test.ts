@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
-import { silentLogger } from '../../../shared/log/logger.js';
-import { systemClock as clock } from '../../../shared/time/clock.js';
-import { eventually } from '../../../test/kit/eventually.js';
-import { OwnerCalls } from '../parts/owner-calls.js';
-import { ReportBuffer } from '../report/report-buffer.js';
-import { type TaskBatch, TaskBatchWriter } from '../session/task-batch.js';
-import { TaskClaims } from '../session/task-claims.js';
-import type { RawTask } from '../session/work-session.js';
-import { RunnerPool } from './runner-pool.js';
-import { makeRunnerTable } from './runner-table.js';
+import { silentLogger } from '../../../shared/log/logger.ts';
+import { systemClock as clock } from '../../../shared/time/clock.ts';
+import { eventually } from '../../../test/kit/eventually.ts';
+import { OwnerCalls } from '../parts/owner-calls.ts';
+import { ReportBuffer } from '../report/report-buffer.ts';
+import { type TaskBatch, TaskBatchWriter } from '../session/task-batch.ts';
+import { TaskClaims } from '../session/task-claims.ts';
+import type { RawTask } from '../session/work-session.ts';
+import { RunnerPool } from './runner-pool.ts';
+import { makeRunnerTable } from './runner-table.ts';
 
 function batchOf(...handles: number[]): TaskBatch {
   const writer = new TaskBatchWriter();

@@ -1,18 +1,18 @@
-import { inCleanContext } from '../../../shared/clean-context.js';
-import type { Logger } from '../../../shared/log/logger.js';
-import type { Mastership } from '../../../shared/master/master-lease.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import { withDeadline } from '../../../shared/time/deadline.js';
-import type { Tracer } from '../../../shared/trace/open-telemetry.js';
-import type { OwnerCalls } from '../parts/owner-calls.js';
-import type { ReportBuffer } from '../report/report-buffer.js';
-import type { AbortReason } from '../session/messages.js';
-import { readTasks, type TaskBatch } from '../session/task-batch.js';
-import type { TaskClaims } from '../session/task-claims.js';
-import { runJob, type RunJobDeps } from './run-job.js';
-import type { RunnerTable } from './runner-table.js';
-import { Run } from './run.js';
-import { endAttemptSpan } from './attempt-span.js';
+import { inCleanContext } from '../../../shared/clean-context.ts';
+import type { Logger } from '../../../shared/log/logger.ts';
+import type { Mastership } from '../../../shared/master/master-lease.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import { withDeadline } from '../../../shared/time/deadline.ts';
+import type { Tracer } from '../../../shared/trace/open-telemetry.ts';
+import type { OwnerCalls } from '../parts/owner-calls.ts';
+import type { ReportBuffer } from '../report/report-buffer.ts';
+import type { AbortReason } from '../session/messages.ts';
+import { readTasks, type TaskBatch } from '../session/task-batch.ts';
+import type { TaskClaims } from '../session/task-claims.ts';
+import { runJob, type RunJobDeps } from './run-job.ts';
+import type { RunnerTable } from './runner-table.ts';
+import { Run } from './run.ts';
+import { endAttemptSpan } from './attempt-span.ts';
 
 /** Maximum wait at shutdown for the export of spans. */
 const flushTimeoutMs = 5_000;

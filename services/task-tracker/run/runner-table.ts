@@ -1,10 +1,10 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
-import { runWorkflow } from '../workflow/run-workflow.js';
-import { endWait } from './end-wait.js';
-import type { JobContext } from './job-context.js';
-import type { Run } from './run.js';
-import type { Runner, RunnerContext, Runners, RunnerWithOptions, ShardSteps } from './runner.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { builtInTypes } from '../../../shared/job/built-in-jobs.ts';
+import { runWorkflow } from '../workflow/run-workflow.ts';
+import { endWait } from './end-wait.ts';
+import type { JobContext } from './job-context.ts';
+import type { Run } from './run.ts';
+import type { Runner, RunnerContext, Runners, RunnerWithOptions, ShardSteps } from './runner.ts';
 
 /** Function that runs a task: the user's code, or a wrapper that hands it to a thread. */
 export type Perform = (context: RunnerContext, run: Run) => unknown;

@@ -1,15 +1,15 @@
 import { parentPort, workerData } from 'node:worker_threads';
-import { inCleanContext } from '../../../shared/clean-context.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { Tracer } from '../../../shared/trace/open-telemetry.js';
-import { ReportBuffer } from '../report/report-buffer.js';
-import { startHooks } from './hooks.js';
-import { loadRunners, loadTracing } from './load-runners.js';
-import { runJob } from './run-job.js';
-import { makeRunnerTable, type RunnerTable } from './runner-table.js';
-import { Run } from './run.js';
-import type { RunnerThreadSettings, ToRunnerThread } from './thread-messages.js';
+import { inCleanContext } from '../../../shared/clean-context.ts';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { Tracer } from '../../../shared/trace/open-telemetry.ts';
+import { ReportBuffer } from '../report/report-buffer.ts';
+import { startHooks } from './hooks.ts';
+import { loadRunners, loadTracing } from './load-runners.ts';
+import { runJob } from './run-job.ts';
+import { makeRunnerTable, type RunnerTable } from './runner-table.ts';
+import { Run } from './run.ts';
+import type { RunnerThreadSettings, ToRunnerThread } from './thread-messages.ts';
 
 /** Entry point of a runner's own thread. Runs one task at a time, as the main thread would. */
 function serve(port: NonNullable<typeof parentPort>, runners: RunnerTable, tracer: Tracer | undefined): void {

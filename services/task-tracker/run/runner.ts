@@ -1,12 +1,12 @@
-import type { Mastership } from '../../../shared/master/master-lease.js';
-import type { GrpcCall__Output } from '../../../shared/grpc/generated/lts/v1/GrpcCall.js';
-import type { Script__Output } from '../../../shared/grpc/generated/lts/v1/Script.js';
-import type { WebCall__Output } from '../../../shared/grpc/generated/lts/v1/WebCall.js';
-import type { AsInput, CommonFields, NewStepJob, OrUndefined } from '../../../shared/job/new-fields.js';
-import type { TraceContext } from '../../../shared/trace/trace-context.js';
-import type { AbortReason } from '../session/messages.js';
-import { shareClass } from '../../../shared/errors/share-class.js';
-import type { StreamSettings__Output } from '../../../shared/grpc/generated/lts/v1/StreamSettings.js';
+import type { Mastership } from '../../../shared/master/master-lease.ts';
+import type { GrpcCall__Output } from '../../../shared/grpc/generated/lts/v1/GrpcCall.ts';
+import type { Script__Output } from '../../../shared/grpc/generated/lts/v1/Script.ts';
+import type { WebCall__Output } from '../../../shared/grpc/generated/lts/v1/WebCall.ts';
+import type { AsInput, CommonFields, NewStepJob, OrUndefined } from '../../../shared/job/new-fields.ts';
+import type { TraceContext } from '../../../shared/trace/trace-context.ts';
+import type { AbortReason } from '../session/messages.ts';
+import { shareClass } from '../../../shared/errors/share-class.ts';
+import type { StreamSettings__Output } from '../../../shared/grpc/generated/lts/v1/StreamSettings.ts';
 
 /** The job that a runner gets, as it was submitted. */
 export interface RunnerJob {

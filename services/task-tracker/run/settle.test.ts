@@ -1,9 +1,9 @@
 import { describe, expect, it, vi } from 'vitest';
-import type { AbortReason } from '../session/messages.js';
-import { DoNotRetry, Outcome, RetryLater } from './outcome.js';
-import { Run } from './run.js';
-import { RunAborted } from './runner.js';
-import { settleReturned, settleThrown } from './settle.js';
+import type { AbortReason } from '../session/messages.ts';
+import { DoNotRetry, Outcome, RetryLater } from './outcome.ts';
+import { Run } from './run.ts';
+import { RunAborted } from './runner.ts';
+import { settleReturned, settleThrown } from './settle.ts';
 
 function run(aborted?: AbortReason): Run {
   const made = new Run(
@@ -142,7 +142,7 @@ describe('the message of what a runner throws', () => {
 describe('a second copy of the package', () => {
   it('ends attempts in the same way, also with subclasses of its errors', async () => {
     vi.resetModules();
-    const copy = await import('./outcome.js');
+    const copy = await import('./outcome.ts');
     expect(copy.Outcome).not.toBe(Outcome);
     class Declined extends copy.DoNotRetry {
       override name = 'Declined';

@@ -1,13 +1,13 @@
-import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.js';
-import { completedDespiteCancel } from '../../../shared/job/failure-output.js';
-import { capResult } from '../../../shared/text/cap-text.js';
-import { delayOf } from '../../../shared/time/relative-time.js';
-import { DoNotRetry, NotStarted, Outcome, Postpone, RetryLater } from './outcome.js';
-import type { Run } from './run.js';
-import { isError, messageOfError } from './error-text.js';
-import { toPlain } from './json-text.js';
-import { messageOfValue } from './value-text.js';
-import { UnreadablePayload } from './unreadable-payload.js';
+import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.ts';
+import { completedDespiteCancel } from '../../../shared/job/failure-output.ts';
+import { capResult } from '../../../shared/text/cap-text.ts';
+import { delayOf } from '../../../shared/time/relative-time.ts';
+import { DoNotRetry, NotStarted, Outcome, Postpone, RetryLater } from './outcome.ts';
+import type { Run } from './run.ts';
+import { isError, messageOfError } from './error-text.ts';
+import { toPlain } from './json-text.ts';
+import { messageOfValue } from './value-text.ts';
+import { UnreadablePayload } from './unreadable-payload.ts';
 
 const doneAdvice = 'the runner has returned after an abort; if its work is complete, call markDone() before';
 

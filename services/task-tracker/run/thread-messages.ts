@@ -1,6 +1,6 @@
-import type { Mastership } from '../../../shared/master/master-lease.js';
-import type { AbortReason } from '../session/messages.js';
-import type { TaskFacts } from './run.js';
+import type { Mastership } from '../../../shared/master/master-lease.ts';
+import type { AbortReason } from '../session/messages.ts';
+import type { TaskFacts } from './run.ts';
 
 /** Messages to a runner's own thread. It answers through the ReportBuffer. */
 export type ToRunnerThread =

@@ -1,19 +1,19 @@
 import { once } from 'node:events';
 import { availableParallelism } from 'node:os';
 import type { Worker } from 'node:worker_threads';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import type { Mastership } from '../../../shared/master/master-lease.js';
-import { startThread } from '../../../shared/start-thread.js';
-import type { Clock, Timer } from '../../../shared/time/clock.js';
-import { readEnded } from '../report/ended-batch.js';
-import type { ReportBuffer } from '../report/report-buffer.js';
-import type { ToStream } from '../session/messages.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import type { Mastership } from '../../../shared/master/master-lease.ts';
+import { startThread } from '../../../shared/start-thread.ts';
+import type { Clock, Timer } from '../../../shared/time/clock.ts';
+import { readEnded } from '../report/ended-batch.ts';
+import type { ReportBuffer } from '../report/report-buffer.ts';
+import type { ToStream } from '../session/messages.ts';
 import { isBundled } from '../../../shared/on-demand.cjs';
-import { withDeadline } from '../../../shared/time/deadline.js';
-import { stopHookTimeoutMs } from './hooks.js';
-import type { Perform } from './runner-table.js';
-import type { Run } from './run.js';
-import type { RunnerThreadSettings, ToRunnerThread } from './thread-messages.js';
+import { withDeadline } from '../../../shared/time/deadline.ts';
+import { stopHookTimeoutMs } from './hooks.ts';
+import type { Perform } from './runner-table.ts';
+import type { Run } from './run.ts';
+import type { RunnerThreadSettings, ToRunnerThread } from './thread-messages.ts';
 
 /** Time for which an aborted run may continue before its thread is terminated, in milliseconds. */
 const stopTimeoutMs = 2_000;

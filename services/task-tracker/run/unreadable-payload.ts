@@ -1,5 +1,5 @@
-import { shareClass } from '../../../shared/errors/share-class.js';
-import { DoNotRetry } from './outcome.js';
+import { shareClass } from '../../../shared/errors/share-class.ts';
+import { DoNotRetry } from './outcome.ts';
 
 /**
  * Error for a payload that does not fit its schema, before the runner's code has begun. The tracker then offers the job to

@@ -1,5 +1,5 @@
-import { jsonText } from './json-text.js';
-import { Outcome } from './outcome.js';
+import { jsonText } from './json-text.ts';
+import { Outcome } from './outcome.ts';
 
 /** Returns the message of what a runner has returned. */
 export function messageOfValue(value: unknown): string {

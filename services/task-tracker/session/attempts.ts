@@ -1,5 +1,5 @@
-import type { TaskResult } from '../../../shared/grpc/generated/lts/v1/TaskResult.js';
-import type { BegunRun } from './messages.js';
+import type { TaskResult } from '../../../shared/grpc/generated/lts/v1/TaskResult.ts';
+import type { BegunRun } from './messages.ts';
 
 /** An attempt on this worker: it runs, or its result waits for an ack, or both if it exceeded its time limit. */
 export interface Attempt {

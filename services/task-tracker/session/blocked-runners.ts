@@ -1,7 +1,7 @@
-import type { Logger } from '../../../shared/log/logger.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import type { Attempt, Attempts } from './attempts.js';
-import type { TaskClaims } from './task-claims.js';
+import type { Logger } from '../../../shared/log/logger.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import type { Attempt, Attempts } from './attempts.ts';
+import type { TaskClaims } from './task-claims.ts';
 
 /** Time for which a blocked thread may begin no task before the waiting ones go back. */
 const returnAfterMs = 3_000;

@@ -1,9 +1,9 @@
-import { ClusterWatcher } from '../../../shared/discovery/cluster-watcher.js';
-import type { Logger } from '../../../shared/log/logger.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import type { ZooKeeperRegistry } from '../../../shared/registry/registries/zookeeper/zookeeper-registry.js';
-import { withDeadline } from '../../../shared/time/deadline.js';
-import type { ThreadSettings } from './messages.js';
+import { ClusterWatcher } from '../../../shared/discovery/cluster-watcher.ts';
+import type { Logger } from '../../../shared/log/logger.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import type { ZooKeeperRegistry } from '../../../shared/registry/registries/zookeeper/zookeeper-registry.ts';
+import { withDeadline } from '../../../shared/time/deadline.ts';
+import type { ThreadSettings } from './messages.ts';
 
 /** Maximum wait at shutdown for the registry, in which a worker has nothing to remove. */
 const registryCloseTimeoutMs = 2_000;
@@ -17,7 +17,7 @@ let LoadedRegistry: typeof ZooKeeperRegistry;
 
 /** Loads the client of ZooKeeper. Call this before `clusterWatchOf` gets settings that name one. */
 export async function loadZooKeeper(): Promise<void> {
-  LoadedRegistry = (await import('../../../shared/registry/registries/zookeeper/zookeeper-registry.js'))
+  LoadedRegistry = (await import('../../../shared/registry/registries/zookeeper/zookeeper-registry.ts'))
     .ZooKeeperRegistry;
 }
 

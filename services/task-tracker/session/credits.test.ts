@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { StreamCredits } from './credits.js';
+import { StreamCredits } from './credits.ts';
 
 describe('StreamCredits', () => {
   it('grants all slots at first, and later grants several at a time', () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { VirtualClock } from '../../../test/kit/virtual-clock.js';
-import { Deadlines } from './deadlines.js';
+import { VirtualClock } from '../../../test/kit/virtual-clock.ts';
+import { Deadlines } from './deadlines.ts';
 
 describe('Deadlines', () => {
   it('reports each item once when its time has come', async () => {

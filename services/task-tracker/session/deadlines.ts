@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../../../shared/time/clock.js';
+import type { Clock, Timer } from '../../../shared/time/clock.ts';
 
 /** Time limits of runs: one timer for all, armed for the earliest. */
 export class Deadlines<T> {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Epochs } from './epochs.js';
+import { Epochs } from './epochs.ts';
 
 describe('Epochs', () => {
   it('only grow, for each store and partition', () => {

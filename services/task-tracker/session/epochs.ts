@@ -1,5 +1,5 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import type { KnownEpoch } from '../../../shared/grpc/generated/lts/v1/KnownEpoch.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import type { KnownEpoch } from '../../../shared/grpc/generated/lts/v1/KnownEpoch.ts';
 
 /**
  * The highest epoch that this process has seen, by store and partition. It only grows and outlives every stream, so a

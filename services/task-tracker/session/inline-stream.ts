@@ -1,7 +1,7 @@
-import type { Clock } from '../../../shared/time/clock.js';
-import type { ThreadSettings, ToStream } from './messages.js';
-import { type ServedWorker, serveWorker } from './serve-worker.js';
-import type { StreamListener, StreamSide } from './stream-thread.js';
+import type { Clock } from '../../../shared/time/clock.ts';
+import type { ThreadSettings, ToStream } from './messages.ts';
+import { type ServedWorker, serveWorker } from './serve-worker.ts';
+import type { StreamListener, StreamSide } from './stream-thread.ts';
 
 /** The streams of a worker on the thread of its runners. Each message still waits for a turn of the event loop. */
 export class InlineStream implements StreamSide {

@@ -1,5 +1,5 @@
-import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequest.js';
-import type { Attempts } from './attempts.js';
+import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequest.ts';
+import type { Attempts } from './attempts.ts';
 
 const maxAttemptsPerChunk = 1_000;
 

@@ -1,5 +1,5 @@
-import type { Clock } from '../../../shared/time/clock.js';
-import type { WorkerNode } from './worker-node.js';
+import type { Clock } from '../../../shared/time/clock.ts';
+import type { WorkerNode } from './worker-node.ts';
 
 /** Maximum time for aborted runs to stop, in milliseconds. Then they are reported as interrupted. */
 const stopTimeoutMs = 3_000;

@@ -1,11 +1,11 @@
-import type { EndedStep__Output } from '../../../shared/grpc/generated/lts/v1/EndedStep.js';
-import type { LogLevel__Output } from '../../../shared/grpc/generated/lts/v1/LogLevel.js';
-import type { LogEvent } from '../../../shared/log/events.js';
-import type { LoggerSettings } from '../../../shared/log/logger.js';
-import type { Reason } from '../../../shared/errors/reasons.js';
-import type { Mastership } from '../../../shared/master/master-lease.js';
-import type { EndedBatch } from '../report/ended-batch.js';
-import type { TaskBatch } from './task-batch.js';
+import type { EndedStep__Output } from '../../../shared/grpc/generated/lts/v1/EndedStep.ts';
+import type { LogLevel__Output } from '../../../shared/grpc/generated/lts/v1/LogLevel.ts';
+import type { LogEvent } from '../../../shared/log/events.ts';
+import type { LoggerSettings } from '../../../shared/log/logger.ts';
+import type { Reason } from '../../../shared/errors/reasons.ts';
+import type { Mastership } from '../../../shared/master/master-lease.ts';
+import type { EndedBatch } from '../report/ended-batch.ts';
+import type { TaskBatch } from './task-batch.ts';
 
 /*
  * What the two threads of a worker say to each other: one message per frame or tick, tasks and results packed. A handle is

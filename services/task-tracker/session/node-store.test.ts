@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { newId } from '../../../shared/ids.js';
-import { type Logger, silentLogger } from '../../../shared/log/logger.js';
-import type { ThreadSettings } from './messages.js';
-import { openNodeStore } from './node-store.js';
+import { newId } from '../../../shared/ids.ts';
+import { type Logger, silentLogger } from '../../../shared/log/logger.ts';
+import type { ThreadSettings } from './messages.ts';
+import { openNodeStore } from './node-store.ts';
 
 it('warns when it is closed with results that no tracker has taken', () => {
   const dataDir = mkdtempSync(join(tmpdir(), 'node-store-'));

@@ -1,17 +1,17 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
-import { makeDataFolder } from '../../../shared/disk/data-folder.js';
-import { type FailStore, openFailStore } from '../../../shared/failstore/fail-store.js';
-import { endpointsOf, type StoreScope } from '../../../shared/failstore/folder-identity.js';
-import { keepTakingOver } from '../../../shared/failstore/keep-taking-over.js';
-import { isHeld } from '../../../shared/failstore/owner-lock.js';
-import { UnopenedStore } from '../../../shared/failstore/unopened-store.js';
-import type { Logger } from '../../../shared/log/logger.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import { FailStoreLines, type LineStore, MemoryLines } from '../report/line-store.js';
-import { FailStoreResults, noResultStore, type ResultStore } from '../report/result-store.js';
-import type { ThreadSettings } from './messages.js';
+import { makeDataFolder } from '../../../shared/disk/data-folder.ts';
+import { type FailStore, openFailStore } from '../../../shared/failstore/fail-store.ts';
+import { endpointsOf, type StoreScope } from '../../../shared/failstore/folder-identity.ts';
+import { keepTakingOver } from '../../../shared/failstore/keep-taking-over.ts';
+import { isHeld } from '../../../shared/failstore/owner-lock.ts';
+import { UnopenedStore } from '../../../shared/failstore/unopened-store.ts';
+import type { Logger } from '../../../shared/log/logger.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import { FailStoreLines, type LineStore, MemoryLines } from '../report/line-store.ts';
+import { FailStoreResults, noResultStore, type ResultStore } from '../report/result-store.ts';
+import type { ThreadSettings } from './messages.ts';
 
 const maxWorkersPerFolder = 1_000;
 

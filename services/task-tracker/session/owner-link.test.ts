@@ -1,11 +1,11 @@
 import { EventEmitter } from 'node:events';
 import { describe, expect, it } from 'vitest';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { silentLogger } from '../../../shared/log/logger.js';
-import { VirtualClock } from '../../../test/kit/virtual-clock.js';
-import { OwnerLink } from './owner-link.js';
-import type { WorkCall } from './work-call.js';
-import type { SessionHost, WorkSession } from './work-session.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { silentLogger } from '../../../shared/log/logger.ts';
+import { VirtualClock } from '../../../test/kit/virtual-clock.ts';
+import { OwnerLink } from './owner-link.ts';
+import type { WorkCall } from './work-call.ts';
+import type { SessionHost, WorkSession } from './work-session.ts';
 
 /** A link whose calls go nowhere, and the addresses that it called. */
 function setUp(): {

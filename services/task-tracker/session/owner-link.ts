@@ -1,12 +1,12 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import type { Reason } from '../../../shared/errors/reasons.js';
-import type { LogFields, Logger } from '../../../shared/log/logger.js';
-import { Outage } from '../../../shared/log/outage.js';
-import type { Subscription } from '../../../shared/registry/registry.js';
-import { backoffMs } from '../../../shared/time/backoff.js';
-import type { Clock, Timer } from '../../../shared/time/clock.js';
-import type { WorkCall } from './work-call.js';
-import { type SessionHost, WorkSession } from './work-session.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import type { Reason } from '../../../shared/errors/reasons.ts';
+import type { LogFields, Logger } from '../../../shared/log/logger.ts';
+import { Outage } from '../../../shared/log/outage.ts';
+import type { Subscription } from '../../../shared/registry/registry.ts';
+import { backoffMs } from '../../../shared/time/backoff.ts';
+import type { Clock, Timer } from '../../../shared/time/clock.ts';
+import type { WorkCall } from './work-call.ts';
+import { type SessionHost, WorkSession } from './work-session.ts';
 
 /** Refusals of a tracker while the group moves. */
 const groupMovingReasons: ReadonlySet<Reason> = new Set(['NOT_OWNER', 'LOADING']);

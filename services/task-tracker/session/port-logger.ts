@@ -1,6 +1,6 @@
-import type { LogEvent } from '../../../shared/log/events.js';
-import { createLogger, type LogFields, type Logger, settingsOfLogger } from '../../../shared/log/logger.js';
-import type { DirectLog, ToMain } from './messages.js';
+import type { LogEvent } from '../../../shared/log/events.ts';
+import { createLogger, type LogFields, type Logger, settingsOfLogger } from '../../../shared/log/logger.ts';
+import type { DirectLog, ToMain } from './messages.ts';
 
 type PostLine = (line: Extract<ToMain, { kind: 'log' }>) => void;
 

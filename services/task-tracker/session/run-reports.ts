@@ -1,17 +1,17 @@
-import type { Clock } from '../../../shared/time/clock.js';
-import type { TaskResult } from '../../../shared/grpc/generated/lts/v1/TaskResult.js';
-import type { EndCause } from '../../../shared/job/ends/end-cause.js';
-import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.js';
-import { timedOut } from '../../../shared/job/failure-output.js';
-import { type EndedBatch, readEnded } from '../report/ended-batch.js';
-import { ProgressBoard } from '../report/progress-board.js';
-import { Deadlines } from './deadlines.js';
-import { StoppingRuns } from './stopping-runs.js';
-import type { BizLogs } from '../report/biz-logs.js';
-import type { Results } from '../report/results.js';
-import type { Attempt, Attempts } from './attempts.js';
-import type { BegunRun, RunLine, RunProgress, ToMain, ToStream } from './messages.js';
-import type { WaitingRuns } from './waiting-runs.js';
+import type { Clock } from '../../../shared/time/clock.ts';
+import type { TaskResult } from '../../../shared/grpc/generated/lts/v1/TaskResult.ts';
+import type { EndCause } from '../../../shared/job/ends/end-cause.ts';
+import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.ts';
+import { timedOut } from '../../../shared/job/failure-output.ts';
+import { type EndedBatch, readEnded } from '../report/ended-batch.ts';
+import { ProgressBoard } from '../report/progress-board.ts';
+import { Deadlines } from './deadlines.ts';
+import { StoppingRuns } from './stopping-runs.ts';
+import type { BizLogs } from '../report/biz-logs.ts';
+import type { Results } from '../report/results.ts';
+import type { Attempt, Attempts } from './attempts.ts';
+import type { BegunRun, RunLine, RunProgress, ToMain, ToStream } from './messages.ts';
+import type { WaitingRuns } from './waiting-runs.ts';
 
 /** The parts of a worker that reports change. */
 interface ReportingNode {

@@ -1,6 +1,6 @@
-import type { Logger } from '../../../shared/log/logger.js';
-import type { Clock, Timer } from '../../../shared/time/clock.js';
-import type { BlockedRunners } from './blocked-runners.js';
+import type { Logger } from '../../../shared/log/logger.ts';
+import type { Clock, Timer } from '../../../shared/time/clock.ts';
+import type { BlockedRunners } from './blocked-runners.ts';
 
 const pulseIntervalMs = 500;
 /** Time without an answer that is still normal. */

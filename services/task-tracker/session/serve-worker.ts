@@ -1,18 +1,18 @@
 import { availableParallelism, freemem, hostname, loadavg, totalmem } from 'node:os';
-import type { ClusterWatcher } from '../../../shared/discovery/cluster-watcher.js';
-import { messageOf, toLtsError } from '../../../shared/errors/lts-error.js';
-import type { Logger } from '../../../shared/log/logger.js';
-import { type HealthSocket, openHealthSocket } from '../../../shared/health-socket/health-socket.js';
-import { reportToProbes } from '../../../shared/probes/probe-reports.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import { clusterWatchOf } from './cluster-watch.js';
-import { leave } from './leave.js';
-import type { ThreadSettings, ToMain, ToStream, UndeliveredResult } from './messages.js';
-import { type NodeStore, openNodeStore } from './node-store.js';
-import { streamLogger } from './port-logger.js';
-import { TaskClaims } from './task-claims.js';
-import { openWorkCall } from './work-call.js';
-import { WorkerNode } from './worker-node.js';
+import type { ClusterWatcher } from '../../../shared/discovery/cluster-watcher.ts';
+import { messageOf, toLtsError } from '../../../shared/errors/lts-error.ts';
+import type { Logger } from '../../../shared/log/logger.ts';
+import { type HealthSocket, openHealthSocket } from '../../../shared/health-socket/health-socket.ts';
+import { reportToProbes } from '../../../shared/probes/probe-reports.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import { clusterWatchOf } from './cluster-watch.ts';
+import { leave } from './leave.ts';
+import type { ThreadSettings, ToMain, ToStream, UndeliveredResult } from './messages.ts';
+import { type NodeStore, openNodeStore } from './node-store.ts';
+import { streamLogger } from './port-logger.ts';
+import { TaskClaims } from './task-claims.ts';
+import { openWorkCall } from './work-call.ts';
+import { WorkerNode } from './worker-node.ts';
 
 /** Sends a message to the side of the runners. The last one is 'left'. */
 export type Post = (message: ToMain, transfer?: readonly ArrayBuffer[]) => void;

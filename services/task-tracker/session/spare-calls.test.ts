@@ -1,13 +1,13 @@
 import { EventEmitter } from 'node:events';
 import { Metadata } from '@grpc/grpc-js';
 import { expect, it } from 'vitest';
-import type { LtsError } from '../../../shared/errors/lts-error.js';
-import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequest.js';
-import { silentLogger as log } from '../../../shared/log/logger.js';
-import { VirtualClock } from '../../../test/kit/virtual-clock.js';
-import { OwnerLink, type OwnerMap } from './owner-link.js';
-import type { WorkCall } from './work-call.js';
-import type { SessionHost, WorkSession } from './work-session.js';
+import type { LtsError } from '../../../shared/errors/lts-error.ts';
+import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequest.ts';
+import { silentLogger as log } from '../../../shared/log/logger.ts';
+import { VirtualClock } from '../../../test/kit/virtual-clock.ts';
+import { OwnerLink, type OwnerMap } from './owner-link.ts';
+import type { WorkCall } from './work-call.ts';
+import type { SessionHost, WorkSession } from './work-session.ts';
 
 class FakeCall extends EventEmitter {
   readonly frames: WorkRequest[] = [];

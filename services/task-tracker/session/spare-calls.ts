@@ -1,8 +1,8 @@
 import type { Metadata } from '@grpc/grpc-js';
-import { relayKey } from '../../../shared/grpc/options.js';
-import type { Clock, Timer } from '../../../shared/time/clock.js';
-import { every } from '../../../shared/time/every.js';
-import type { WorkCall } from './work-call.js';
+import { relayKey } from '../../../shared/grpc/options.ts';
+import type { Clock, Timer } from '../../../shared/time/clock.ts';
+import { every } from '../../../shared/time/every.ts';
+import type { WorkCall } from './work-call.ts';
 
 /** Interval between spare calls, in milliseconds. */
 const spareIntervalMs = 1_000;

@@ -1,8 +1,8 @@
-import type { StoppingRun } from '../../../shared/grpc/generated/lts/v1/StoppingRun.js';
-import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequest.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import type { Attempt } from './attempts.js';
-import { Deadlines } from './deadlines.js';
+import type { StoppingRun } from '../../../shared/grpc/generated/lts/v1/StoppingRun.ts';
+import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequest.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import type { Attempt } from './attempts.ts';
+import { Deadlines } from './deadlines.ts';
 
 /**
  * Minimum wait for the end of a stopped run in milliseconds. By default it is the run's own time limit, if that is

@@ -1,8 +1,8 @@
 import { type MessagePort, parentPort, receiveMessageOnPort } from 'node:worker_threads';
-import { systemClock } from '../../../shared/time/clock.js';
-import { loadZooKeeper } from './cluster-watch.js';
-import type { ThreadSettings, ToStream } from './messages.js';
-import { serveWorker } from './serve-worker.js';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { loadZooKeeper } from './cluster-watch.ts';
+import type { ThreadSettings, ToStream } from './messages.ts';
+import { serveWorker } from './serve-worker.ts';
 
 /*
  * The entry of the stream thread: it holds the streams and the FailStores of all workers of this process, so that code

@@ -1,8 +1,8 @@
 import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
-import { LtsError, messageOf } from '../../../shared/errors/lts-error.js';
-import { startThread } from '../../../shared/start-thread.js';
-import type { ThreadSettings, ToMain, ToStream } from './messages.js';
-import type { WorkerStart } from './stream-thread-entry.js';
+import { LtsError, messageOf } from '../../../shared/errors/lts-error.ts';
+import { startThread } from '../../../shared/start-thread.ts';
+import type { ThreadSettings, ToMain, ToStream } from './messages.ts';
+import type { WorkerStart } from './stream-thread-entry.ts';
 
 /** Receives the messages of the stream thread. */
 export interface StreamListener {

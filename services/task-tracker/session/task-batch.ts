@@ -1,8 +1,8 @@
-import type { RunState__Output } from '../../../shared/grpc/generated/lts/v1/RunState.js';
-import { hasReplayMark, withoutMarks } from '../../../shared/workflow/replay-mark.js';
-import { hookMarkIn } from '../../../shared/shards/hook-mark.js';
-import type { RawTask } from './work-session.js';
-import type { TaskFacts } from '../run/run.js';
+import type { RunState__Output } from '../../../shared/grpc/generated/lts/v1/RunState.ts';
+import { hasReplayMark, withoutMarks } from '../../../shared/workflow/replay-mark.ts';
+import { hookMarkIn } from '../../../shared/shards/hook-mark.ts';
+import type { RawTask } from './work-session.ts';
+import type { TaskFacts } from '../run/run.ts';
 
 /** Separator between the ids of a batch. No id may contain it. */
 export const idSeparator = '\n';

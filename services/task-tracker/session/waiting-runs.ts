@@ -1,5 +1,5 @@
-import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequest.js';
-import type { Attempt } from './attempts.js';
+import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequest.ts';
+import type { Attempt } from './attempts.ts';
 
 /**
  * Runs that only wait for their parts and need no slot. The tracker must know of them, or a group's limit could count

@@ -1,8 +1,8 @@
 import { type ClientDuplexStream } from '@grpc/grpc-js';
-import { rawContract } from '../../../shared/grpc/contract.js';
-import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequest.js';
-import type { WorkResponse__Output } from '../../../shared/grpc/generated/lts/v1/WorkResponse.js';
-import { openStreamClient } from '../../../shared/grpc/channel.js';
+import { rawContract } from '../../../shared/grpc/contract.ts';
+import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequest.ts';
+import type { WorkResponse__Output } from '../../../shared/grpc/generated/lts/v1/WorkResponse.ts';
+import { openStreamClient } from '../../../shared/grpc/channel.ts';
 
 /** An open Work call. Jobs in it are bytes. */
 export interface WorkCall {

@@ -1,15 +1,15 @@
 import { EventEmitter } from 'node:events';
 import { describe, expect, it } from 'vitest';
-import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequest.js';
-import { silentLogger } from '../../../shared/log/logger.js';
-import { VirtualClock } from '../../../test/kit/virtual-clock.js';
-import { checkOptions } from '../check-options.js';
-import { MemoryLines } from '../report/line-store.js';
-import { noResultStore } from '../report/result-store.js';
-import { leave } from './leave.js';
-import { TaskClaims } from './task-claims.js';
-import type { WorkCall } from './work-call.js';
-import { WorkerNode } from './worker-node.js';
+import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequest.ts';
+import { silentLogger } from '../../../shared/log/logger.ts';
+import { VirtualClock } from '../../../test/kit/virtual-clock.ts';
+import { checkOptions } from '../check-options.ts';
+import { MemoryLines } from '../report/line-store.ts';
+import { noResultStore } from '../report/result-store.ts';
+import { leave } from './leave.ts';
+import { TaskClaims } from './task-claims.ts';
+import type { WorkCall } from './work-call.ts';
+import { WorkerNode } from './worker-node.ts';
 
 const ignore = (): void => undefined;
 

@@ -1,8 +1,8 @@
-import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
-import { NewsWatch } from '../parts/news-watch.js';
-import { busyPauseMs, liveStates, type WaitHooks } from '../parts/run-parts.js';
-import type { NewPart } from '../run/runner.js';
-import type { ShardedContext } from './run-shards.js';
+import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.ts';
+import { NewsWatch } from '../parts/news-watch.ts';
+import { busyPauseMs, liveStates, type WaitHooks } from '../parts/run-parts.ts';
+import type { NewPart } from '../run/runner.ts';
+import type { ShardedContext } from './run-shards.ts';
 
 /** The shards of a run that has a limit. */
 export interface LimitedShards {

@@ -1,8 +1,8 @@
-import type { Sharding__Output } from '../../../shared/grpc/generated/lts/v1/Sharding.js';
-import { loadOf } from '../../../shared/job/sharding.js';
-import { firstOf } from '../report/first-of.js';
-import { DoNotRetry, Postpone } from '../run/outcome.js';
-import type { Allocate, RunnerContext, Shard } from '../run/runner.js';
+import type { Sharding__Output } from '../../../shared/grpc/generated/lts/v1/Sharding.ts';
+import { loadOf } from '../../../shared/job/sharding.ts';
+import { firstOf } from '../report/first-of.ts';
+import { DoNotRetry, Postpone } from '../run/outcome.ts';
+import type { Allocate, RunnerContext, Shard } from '../run/runner.ts';
 
 const noWorkerDelayMs = 30_000;
 

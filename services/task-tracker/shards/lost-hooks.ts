@@ -4,12 +4,12 @@
  * stores a mark before its wait, and another before `after` (`shared/shards/hook-mark.ts`). For one without a mark, such
  * as that of an older worker, the ends of the shards decide.
  */
-import { noteCause } from '../run/noted-cause.js';
-import type { Attempt__Output } from '../../../shared/grpc/generated/lts/v1/Attempt.js';
-import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { attemptsOf } from '../parts/find-instance.js';
-import type { JobContext } from '../run/job-context.js';
-import { DoNotRetry } from '../run/outcome.js';
+import { noteCause } from '../run/noted-cause.ts';
+import type { Attempt__Output } from '../../../shared/grpc/generated/lts/v1/Attempt.ts';
+import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import { attemptsOf } from '../parts/find-instance.ts';
+import type { JobContext } from '../run/job-context.ts';
+import { DoNotRetry } from '../run/outcome.ts';
 
 type Context = Pick<JobContext, 'attempt' | 'instanceId' | 'signal' | 'parts' | 'calls' | 'hookMark' | 'markHook'>;
 

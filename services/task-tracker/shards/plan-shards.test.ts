@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import type { ShardAllocation__Output } from '../../../shared/grpc/generated/lts/v1/ShardAllocation.js';
-import type { Sharding__Output } from '../../../shared/grpc/generated/lts/v1/Sharding.js';
-import type { Shard } from '../run/runner.js';
-import { allocate, planShards, type ShardPlanInputs } from './plan-shards.js';
+import type { ShardAllocation__Output } from '../../../shared/grpc/generated/lts/v1/ShardAllocation.ts';
+import type { Sharding__Output } from '../../../shared/grpc/generated/lts/v1/Sharding.ts';
+import type { Shard } from '../run/runner.ts';
+import { allocate, planShards, type ShardPlanInputs } from './plan-shards.ts';
 
 const sharding: Sharding__Output = {
   count: 0,

@@ -1,9 +1,9 @@
-import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import type { ShardAllocation__Output } from '../../../shared/grpc/generated/lts/v1/ShardAllocation.js';
-import type { Sharding__Output } from '../../../shared/grpc/generated/lts/v1/Sharding.js';
-import { shardCount } from '../../../shared/job/sharding.js';
-import type { Shard } from '../run/runner.js';
-import { balanceShards, eligibleNodes, type ShardWorker } from '../../../shared/shards/balance-shards.js';
+import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { ShardAllocation__Output } from '../../../shared/grpc/generated/lts/v1/ShardAllocation.ts';
+import type { Sharding__Output } from '../../../shared/grpc/generated/lts/v1/Sharding.ts';
+import { shardCount } from '../../../shared/job/sharding.ts';
+import type { Shard } from '../run/runner.ts';
+import { balanceShards, eligibleNodes, type ShardWorker } from '../../../shared/shards/balance-shards.ts';
 
 /** A shard to add. */
 export interface PlannedShard extends Shard {

@@ -1,7 +1,7 @@
 /* The parts that the hook `before` adds. Once a shard exists, no attempt and no retry calls that hook again. */
-import { secretsOf } from '../../../shared/job/built-in-jobs.js';
-import { type CopiedPart, copiedPartOf, type CopyContext, PartCopies, readWhole } from '../parts/copy-parts.js';
-import { DoNotRetry } from '../run/outcome.js';
+import { secretsOf } from '../../../shared/job/built-in-jobs.ts';
+import { type CopiedPart, copiedPartOf, type CopyContext, PartCopies, readWhole } from '../parts/copy-parts.ts';
+import { DoNotRetry } from '../run/outcome.ts';
 
 /** The facts of a listed part. */
 interface Listed extends CopiedPart {

@@ -1,6 +1,6 @@
 /* Reads the workers among which the shards of a run are divided. */
-import type { ShardWorker } from '../../../shared/shards/balance-shards.js';
-import type { JobContext } from '../run/job-context.js';
+import type { ShardWorker } from '../../../shared/shards/balance-shards.ts';
+import type { JobContext } from '../run/job-context.ts';
 
 type Context = Pick<JobContext, 'calls' | 'signal' | 'instanceId' | 'job' | 'parts'>;
 

@@ -1,5 +1,5 @@
-import type { JobContext } from '../run/job-context.js';
-import { type CheckedStream, withJobSettings } from './stream-options.js';
+import type { JobContext } from '../run/job-context.ts';
+import { type CheckedStream, withJobSettings } from './stream-options.ts';
 
 const intervalMs = 5_000;
 /** Maximum time for which a stream waits for the answer. It works without a tracker too. */

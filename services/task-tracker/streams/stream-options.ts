@@ -1,10 +1,10 @@
-import { unknownOptions } from '../../../shared/config/unknown-options.js';
-import { LtsError, messageOf } from '../../../shared/errors/lts-error.js';
-import { zoneOf } from '../../../shared/schedule/zone.js';
-import { checkNumber } from '../check-options.js';
-import type { RunnerContext, RunnerJob } from '../run/runner.js';
-import { type OpensIn, readWindows, type StreamWindow } from '../../../shared/stream/windows.js';
-import { parseWindow } from '../../../shared/stream/settings.js';
+import { unknownOptions } from '../../../shared/config/unknown-options.ts';
+import { LtsError, messageOf } from '../../../shared/errors/lts-error.ts';
+import { zoneOf } from '../../../shared/schedule/zone.ts';
+import { checkNumber } from '../check-options.ts';
+import type { RunnerContext, RunnerJob } from '../run/runner.ts';
+import { type OpensIn, readWindows, type StreamWindow } from '../../../shared/stream/windows.ts';
+import { parseWindow } from '../../../shared/stream/settings.ts';
 
 /** Key that identifies an item. */
 export type StreamKey = string | number | bigint;

@@ -1,11 +1,11 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type TestContext, contextOf } from '../../../test/kit/runner-context.js';
-import { VirtualClock, settle } from '../../../test/kit/virtual-clock.js';
-import { DoNotRetry, Outcome, RetryLater } from '../run/outcome.js';
-import { RunAborted } from '../run/runner.js';
-import { checkStream, type FetchRequest, type StreamOptions } from './stream-options.js';
-import { StreamRun } from './stream-run.js';
+import { type TestContext, contextOf } from '../../../test/kit/runner-context.ts';
+import { VirtualClock, settle } from '../../../test/kit/virtual-clock.ts';
+import { DoNotRetry, Outcome, RetryLater } from '../run/outcome.ts';
+import { RunAborted } from '../run/runner.ts';
+import { checkStream, type FetchRequest, type StreamOptions } from './stream-options.ts';
+import { StreamRun } from './stream-run.ts';
 
 interface Item {
   id: number;

@@ -1,11 +1,11 @@
-import { completed } from '../run/lazy-result.js';
-import { formatInstant } from '../../../shared/schedule/instant.js';
-import type { Clock } from '../../../shared/time/clock.js';
-import { firstOf, maxErrorCharacters } from '../report/first-of.js';
-import { DoNotRetry, Outcome } from '../run/outcome.js';
-import { RunAborted, type RunnerContext } from '../run/runner.js';
-import { messageOfError } from '../run/error-text.js';
-import type { CheckedStream, StreamKey } from './stream-options.js';
+import { completed } from '../run/lazy-result.ts';
+import { formatInstant } from '../../../shared/schedule/instant.ts';
+import type { Clock } from '../../../shared/time/clock.ts';
+import { firstOf, maxErrorCharacters } from '../report/first-of.ts';
+import { DoNotRetry, Outcome } from '../run/outcome.ts';
+import { RunAborted, type RunnerContext } from '../run/runner.ts';
+import { messageOfError } from '../run/error-text.ts';
+import type { CheckedStream, StreamKey } from './stream-options.ts';
 
 /** An item with its key. Without a `key` option, every item gets a unique one. */
 interface Entry {

@@ -1,10 +1,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
-import { eventually } from '../../../test/kit/eventually.js';
-import { taskOf } from '../../../test/kit/fake-tracker-for-workers.js';
-import { cleanUp, fakeTracker, folder, startWorker } from '../../../test/kit/worker.js';
-import { stream } from '../index.js';
+import { eventually } from '../../../test/kit/eventually.ts';
+import { taskOf } from '../../../test/kit/fake-tracker-for-workers.ts';
+import { cleanUp, fakeTracker, folder, startWorker } from '../../../test/kit/worker.ts';
+import { stream } from '../index.ts';
 
 afterEach(cleanUp);
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { contextOf } from '../../../test/kit/runner-context.js';
-import type { Runners } from '../run/runner.js';
-import type { StreamOptions } from './stream-options.js';
-import { stream } from './stream.js';
+import { contextOf } from '../../../test/kit/runner-context.ts';
+import type { Runners } from '../run/runner.ts';
+import type { StreamOptions } from './stream-options.ts';
+import { stream } from './stream.ts';
 
 interface Order {
   id: number;

@@ -1,9 +1,9 @@
-import { systemClock } from '../../../shared/time/clock.js';
-import { scheduleUpdates } from './schedule-updates.js';
-import type { JobContext } from '../run/job-context.js';
-import type { Runner } from '../run/runner.js';
-import { checkStream, type StreamOptions, withJobSettings } from './stream-options.js';
-import { StreamRun } from './stream-run.js';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { scheduleUpdates } from './schedule-updates.ts';
+import type { JobContext } from '../run/job-context.ts';
+import type { Runner } from '../run/runner.ts';
+import { checkStream, type StreamOptions, withJobSettings } from './stream-options.ts';
+import { StreamRun } from './stream-run.ts';
 
 /**
  * Creates a runner that fetches and processes items until none is left. Throws CONFIG_INVALID, with all problems.

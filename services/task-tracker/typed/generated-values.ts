@@ -1,12 +1,12 @@
 /* A schema may generate a default, such as a random key. Each attempt would get another, and so charge again. */
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { refuse } from '../../../shared/job/field-checks.js';
-import { warnOnce } from '../../../shared/log/process-warnings.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { type Path, valueAt } from './restored-values.js';
-import { type Checker, fromJson } from './schema.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { refuse } from '../../../shared/job/field-checks.ts';
+import { warnOnce } from '../../../shared/log/process-warnings.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { type Path, valueAt } from './restored-values.ts';
+import { type Checker, fromJson } from './schema.ts';
 
 const maxDepth = 16;
 const uuidForm = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/;

@@ -1,7 +1,7 @@
-import type { Logger } from '../../../shared/log/logger.js';
-import { inNamespace } from '../../../shared/namespace/names.js';
-import type { OwnerCalls } from '../parts/owner-calls.js';
-import type { Runners } from '../run/runner.js';
+import type { Logger } from '../../../shared/log/logger.ts';
+import { inNamespace } from '../../../shared/namespace/names.ts';
+import type { OwnerCalls } from '../parts/owner-calls.ts';
+import type { Runners } from '../run/runner.ts';
 
 /** The member of a typed runner that says where its jobs come from. Copies of the package share it. */
 export const originKey: unique symbol = Symbol.for('light-task-scheduler.origin');

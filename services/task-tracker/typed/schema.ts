@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { refuse } from '../../../shared/job/field-checks.js';
-import { warnOnce } from '../../../shared/log/process-warnings.js';
-import { isPromiseLike } from '../run/lazy-result.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { refuse } from '../../../shared/job/field-checks.ts';
+import { warnOnce } from '../../../shared/log/process-warnings.ts';
+import { isPromiseLike } from '../run/lazy-result.ts';
 import {
   asDate,
   asDateOrBigInt,
@@ -11,7 +11,7 @@ import {
   type Path,
   pathsWhere,
   valueAt,
-} from './restored-values.js';
+} from './restored-values.ts';
 
 /** A schema of any library that implements Standard Schema, such as Zod, Valibot or ArkType. */
 export interface PayloadSchema<Input = unknown, Output = Input> {

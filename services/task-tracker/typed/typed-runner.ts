@@ -1,17 +1,17 @@
-import { type Failure, failureInput } from '../../../shared/definitions/failure.js';
-import { messageOf } from '../../../shared/errors/lts-error.js';
-import { stringItemType } from '../../../shared/workflow/step-items.js';
-import { firstRunOf } from '../parts/first-run.js';
-import { type JobContext, unwatched } from '../run/job-context.js';
-import { completed } from '../run/lazy-result.js';
-import { DoNotRetry, Outcome } from '../run/outcome.js';
-import { resultJson } from '../run/result-json.js';
-import type { Runner, RunnerContext } from '../run/runner.js';
-import { endingOf } from '../run/settle.js';
-import { UnreadablePayload } from '../run/unreadable-payload.js';
-import { forRun } from './generated-values.js';
-import { isDateOrBigInt } from './restored-values.js';
-import type { Checker } from './schema.js';
+import { type Failure, failureInput } from '../../../shared/definitions/failure.ts';
+import { messageOf } from '../../../shared/errors/lts-error.ts';
+import { stringItemType } from '../../../shared/workflow/step-items.ts';
+import { firstRunOf } from '../parts/first-run.ts';
+import { type JobContext, unwatched } from '../run/job-context.ts';
+import { completed } from '../run/lazy-result.ts';
+import { DoNotRetry, Outcome } from '../run/outcome.ts';
+import { resultJson } from '../run/result-json.ts';
+import type { Runner, RunnerContext } from '../run/runner.ts';
+import { endingOf } from '../run/settle.ts';
+import { UnreadablePayload } from '../run/unreadable-payload.ts';
+import { forRun } from './generated-values.ts';
+import { isDateOrBigInt } from './restored-values.ts';
+import type { Checker } from './schema.ts';
 
 /** Reads the payload of a run. Throws UnreadablePayload if it does not fit. */
 export async function payloadOf<Output>(

@@ -2,16 +2,16 @@
  * The steps of the runs that a workflow repeats. If the retention has deleted one of those runs, a step without a record may
  * have run there, unless it follows a step that has run since.
  */
-import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
-import { endCauseOf, isForDeletedRun } from '../../../shared/job/ends/end-cause.js';
-import { failForDeletedRun } from '../run/noted-cause.js';
-import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { maxRepeats } from '../../../shared/job/repeats.js';
-import { failurePart, stepOfPart } from '../../../shared/workflow/changed-steps.js';
-import { withFollowers } from '../../../shared/workflow/order-steps.js';
-import { type EarlierSteps, withSteps } from '../../../shared/rerun/repeated-steps.js';
-import { earlierRuns } from '../parts/find-instance.js';
-import type { WorkflowContext } from './run-workflow.js';
+import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.ts';
+import { endCauseOf, isForDeletedRun } from '../../../shared/job/ends/end-cause.ts';
+import { failForDeletedRun } from '../run/noted-cause.ts';
+import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import { maxRepeats } from '../../../shared/job/repeats.ts';
+import { failurePart, stepOfPart } from '../../../shared/workflow/changed-steps.ts';
+import { withFollowers } from '../../../shared/workflow/order-steps.ts';
+import { type EarlierSteps, withSteps } from '../../../shared/rerun/repeated-steps.ts';
+import { earlierRuns } from '../parts/find-instance.ts';
+import type { WorkflowContext } from './run-workflow.ts';
 
 export interface EarlierWork {
   steps: EarlierSteps<Instance__Output>;

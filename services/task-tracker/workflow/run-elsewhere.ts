@@ -1,26 +1,26 @@
-import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
-import { endCauseOf } from '../../../shared/job/ends/end-cause.js';
-import { noteCause } from '../run/noted-cause.js';
-import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
-import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { checkJob } from '../../../shared/job/check-job.js';
-import { elsewhereId } from '../../../shared/workflow/elsewhere-id.js';
+import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.ts';
+import { endCauseOf } from '../../../shared/job/ends/end-cause.ts';
+import { noteCause } from '../run/noted-cause.ts';
+import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.ts';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
+import { checkJob } from '../../../shared/job/check-job.ts';
+import { elsewhereId } from '../../../shared/workflow/elsewhere-id.ts';
 import {
   onlyStepElsewhere,
   partStepName,
   proxiedStep,
   taskOfStep,
   unknownEnd,
-} from '../../../shared/workflow/step-elsewhere.js';
-import { traceFields } from '../../../shared/trace/trace-context.js';
-import { earlierRuns, findInstance, type JobRef, requireEarlierRuns, unlessNotFound } from '../parts/find-instance.js';
-import type { OwnerCalls } from '../parts/owner-calls.js';
-import { sendParts } from '../parts/send-parts.js';
-import { Outcome } from '../run/outcome.js';
-import type { WorkflowContext } from './run-workflow.js';
-import { withDataOf, withoutKeys } from './step-job.js';
-import { messageOf } from '../../../shared/errors/lts-error.js';
+} from '../../../shared/workflow/step-elsewhere.ts';
+import { traceFields } from '../../../shared/trace/trace-context.ts';
+import { earlierRuns, findInstance, type JobRef, requireEarlierRuns, unlessNotFound } from '../parts/find-instance.ts';
+import type { OwnerCalls } from '../parts/owner-calls.ts';
+import { sendParts } from '../parts/send-parts.ts';
+import { Outcome } from '../run/outcome.ts';
+import type { WorkflowContext } from './run-workflow.ts';
+import { withDataOf, withoutKeys } from './step-job.ts';
+import { messageOf } from '../../../shared/errors/lts-error.ts';
 
 const maxPollPauseMs = 1_000;
 /** Minimum pause for each run that waits on this worker, so that all of them together poll 500 times a second at most. */

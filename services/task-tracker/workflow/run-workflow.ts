@@ -1,12 +1,12 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { type EndCause, isForDeletedRun } from '../../../shared/job/ends/end-cause.js';
-import { noteCause } from '../run/noted-cause.js';
-import type { Job, Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
-import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
-import type { RootRun } from '../../../shared/grpc/generated/lts/v1/RootRun.js';
-import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.js';
-import { namedBy } from '../../../shared/job/job-tree.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { type EndCause, isForDeletedRun } from '../../../shared/job/ends/end-cause.ts';
+import { noteCause } from '../run/noted-cause.ts';
+import type { Job, Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.ts';
+import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.ts';
+import type { RootRun } from '../../../shared/grpc/generated/lts/v1/RootRun.ts';
+import type { Rerun } from '../../../shared/grpc/generated/lts/v1/Rerun.ts';
+import { namedBy } from '../../../shared/job/job-tree.ts';
 import {
   begunStep,
   failurePart,
@@ -16,25 +16,25 @@ import {
   stepOfPart,
   timeoutPart,
   waitingPart,
-} from '../../../shared/workflow/changed-steps.js';
-import { type BegunStep, nextSteps, planSteps, type StepPlan } from '../../../shared/workflow/plan-steps.js';
-import { forEachOfRun, listAt, withItemSteps } from '../../../shared/workflow/step-items.js';
-import type { FixedPeriod } from '../../../shared/calendar/data-period.js';
-import { earlierRunGone } from '../../../shared/job/repeats.js';
-import { unknownEnd } from '../../../shared/workflow/step-elsewhere.js';
-import { findInstance } from '../parts/find-instance.js';
-import { NewsWatch } from '../parts/news-watch.js';
-import type { OwnerCalls } from '../parts/owner-calls.js';
-import type { NewStep, RunParts } from '../parts/run-parts.js';
-import { Outcome } from '../run/outcome.js';
-import type { RunnerContext } from '../run/runner.js';
-import { type Item, jobOfStep, keysOfSteps } from './step-job.js';
-import { runElsewhere, stepToPassOn } from './run-elsewhere.js';
-import { type EarlierWork, partsOf, readEarlierWork } from './earlier-work.js';
-import { isUndone, resultOf, resultOfItems } from './workflow-result.js';
-import type { Timer } from '../../../shared/time/clock.js';
-import { suffixesOf } from '../../../shared/workflow/item-signals.js';
-import { planWorkflowRerun } from '../../../shared/rerun/plan-workflow.js';
+} from '../../../shared/workflow/changed-steps.ts';
+import { type BegunStep, nextSteps, planSteps, type StepPlan } from '../../../shared/workflow/plan-steps.ts';
+import { forEachOfRun, listAt, withItemSteps } from '../../../shared/workflow/step-items.ts';
+import type { FixedPeriod } from '../../../shared/calendar/data-period.ts';
+import { earlierRunGone } from '../../../shared/job/repeats.ts';
+import { unknownEnd } from '../../../shared/workflow/step-elsewhere.ts';
+import { findInstance } from '../parts/find-instance.ts';
+import { NewsWatch } from '../parts/news-watch.ts';
+import type { OwnerCalls } from '../parts/owner-calls.ts';
+import type { NewStep, RunParts } from '../parts/run-parts.ts';
+import { Outcome } from '../run/outcome.ts';
+import type { RunnerContext } from '../run/runner.ts';
+import { type Item, jobOfStep, keysOfSteps } from './step-job.ts';
+import { runElsewhere, stepToPassOn } from './run-elsewhere.ts';
+import { type EarlierWork, partsOf, readEarlierWork } from './earlier-work.ts';
+import { isUndone, resultOf, resultOfItems } from './workflow-result.ts';
+import type { Timer } from '../../../shared/time/clock.ts';
+import { suffixesOf } from '../../../shared/workflow/item-signals.ts';
+import { planWorkflowRerun } from '../../../shared/rerun/plan-workflow.ts';
 
 /** Pause between polls for each run that waits on this worker, so that its workflows poll ten times a second together. */
 const pollPausePerRunMs = 100;

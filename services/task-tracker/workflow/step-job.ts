@@ -1,16 +1,16 @@
-import { isEmptyValue } from '../../../shared/grpc/empty-value.js';
-import type { Job, Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
-import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.js';
-import { fieldsWhere } from '../../../shared/job/job-fields.js';
-import { capError } from '../../../shared/text/cap-text.js';
-import { stringifyExactly } from '../../../shared/text/exact-json.js';
-import type { StepPlan } from '../../../shared/workflow/plan-steps.js';
-import { proxyOf } from '../../../shared/workflow/step-elsewhere.js';
-import { inputsOf, maxInputBytes } from '../../../shared/workflow/step-inputs.js';
-import { itemText, listAt, stringItemType } from '../../../shared/workflow/step-items.js';
-import { withSignalSuffix } from '../../../shared/workflow/item-signals.js';
-import { withJobs } from '../../../shared/workflow/with-jobs.js';
+import { isEmptyValue } from '../../../shared/grpc/empty-value.ts';
+import type { Job, Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.ts';
+import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.ts';
+import { fieldsWhere } from '../../../shared/job/job-fields.ts';
+import { capError } from '../../../shared/text/cap-text.ts';
+import { stringifyExactly } from '../../../shared/text/exact-json.ts';
+import type { StepPlan } from '../../../shared/workflow/plan-steps.ts';
+import { proxyOf } from '../../../shared/workflow/step-elsewhere.ts';
+import { inputsOf, maxInputBytes } from '../../../shared/workflow/step-inputs.ts';
+import { itemText, listAt, stringItemType } from '../../../shared/workflow/step-items.ts';
+import { withSignalSuffix } from '../../../shared/workflow/item-signals.ts';
+import { withJobs } from '../../../shared/workflow/with-jobs.ts';
 
 /** Maps whose entries a step inherits from its workflow. */
 const mergedFields = fieldsWhere(({ inSteps }) => inSteps === 'merged');

@@ -1,14 +1,14 @@
-import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { capText, maxTextBytes } from '../../../shared/text/cap-text.js';
-import { truncatedKindOf, originalBytes, sizedMark } from '../../../shared/text/truncated.js';
-import { jsonAt } from '../../../shared/workflow/meets-condition.js';
-import type { StepPlan } from '../../../shared/workflow/plan-steps.js';
-import { firstOf, maxErrorCharacters } from '../report/first-of.js';
-import { Outcome } from '../run/outcome.js';
-import { formatDuration } from '../../../shared/time/duration.js';
-import { timeoutPart } from '../../../shared/workflow/changed-steps.js';
-import { undoingSteps } from '../../../shared/workflow/undoes.js';
-import { withFollowers } from '../../../shared/workflow/order-steps.js';
+import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import { capText, maxTextBytes } from '../../../shared/text/cap-text.ts';
+import { truncatedKindOf, originalBytes, sizedMark } from '../../../shared/text/truncated.ts';
+import { jsonAt } from '../../../shared/workflow/meets-condition.ts';
+import type { StepPlan } from '../../../shared/workflow/plan-steps.ts';
+import { firstOf, maxErrorCharacters } from '../report/first-of.ts';
+import { Outcome } from '../run/outcome.ts';
+import { formatDuration } from '../../../shared/time/duration.ts';
+import { timeoutPart } from '../../../shared/workflow/changed-steps.ts';
+import { undoingSteps } from '../../../shared/workflow/undoes.ts';
+import { withFollowers } from '../../../shared/workflow/order-steps.ts';
 
 /**
  * Returns the result of a workflow whose steps have ended: that of its last step, if there is only one. Otherwise the

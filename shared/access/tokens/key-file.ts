@@ -1,9 +1,9 @@
 import { createPublicKey, type webcrypto } from 'node:crypto';
 import { z } from 'zod';
-import { LtsError, messageOf } from '../../errors/lts-error.js';
-import { accessFiles, readAccessFile } from '../access-folder.js';
-import { isGrant } from '../rights.js';
-import { roles } from '../roles.js';
+import { LtsError, messageOf } from '../../errors/lts-error.ts';
+import { accessFiles, readAccessFile } from '../access-folder.ts';
+import { isGrant } from '../rights.ts';
+import { roles } from '../roles.ts';
 
 /** Whether keys from this address are safe from tampering in transit. */
 export function isSafeAddress(address: string): boolean {

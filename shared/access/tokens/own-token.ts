@@ -1,6 +1,6 @@
-import type { Clock } from '../../time/clock.js';
-import { readToken } from '../access-folder.js';
-import { LastGood } from '../last-good.js';
+import type { Clock } from '../../time/clock.ts';
+import { readToken } from '../access-folder.ts';
+import { LastGood } from '../last-good.ts';
 
 /** The token for outgoing calls. It is reloaded soon after its file changes. */
 export class OwnToken {

@@ -1,6 +1,6 @@
-import { type Claims, claimAt, listPaths, textsOf } from './claims.js';
-import type { Provider } from './key-file.js';
-import { isGrant } from '../rights.js';
+import { type Claims, claimAt, listPaths, textsOf } from './claims.ts';
+import type { Provider } from './key-file.ts';
+import { isGrant } from '../rights.ts';
 
 /** Separator of provider and name. No name of a user or of a cluster token contains it. */
 const separator = '/';

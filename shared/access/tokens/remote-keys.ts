@@ -1,7 +1,7 @@
 import type { JWK } from 'jose';
-import { messageOf } from '../../errors/lts-error.js';
-import type { Clock } from '../../time/clock.js';
-import { isSafeAddress } from './key-file.js';
+import { messageOf } from '../../errors/lts-error.ts';
+import type { Clock } from '../../time/clock.ts';
+import { isSafeAddress } from './key-file.ts';
 
 const refreshMs = 600_000;
 /** Minimum time between two requests, so that callers with unknown keys cannot flood the provider. */

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { exportJWK, generateKeyPair, importJWK, type JWK, SignJWT } from 'jose';
-import { audience } from './claims.js';
+import { audience } from './claims.ts';
 
 /** A pair of keys that signs tokens and checks them, as JWKs. */
 export interface SigningKeys {

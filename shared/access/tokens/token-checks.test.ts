@@ -7,11 +7,11 @@ import { join } from 'node:path';
 import { Metadata } from '@grpc/grpc-js';
 import { decodeJwt, SignJWT } from 'jose';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { VirtualClock } from '../../../test/kit/virtual-clock.js';
-import { makeSigningKeys, makeToken, type SigningKeys } from '../authority.js';
-import { rpcs } from '../rpc-table.js';
-import { type Role, roles, withIncluded } from '../roles.js';
-import { TokenChecks } from './token-checks.js';
+import { VirtualClock } from '../../../test/kit/virtual-clock.ts';
+import { makeSigningKeys, makeToken, type SigningKeys } from '../authority.ts';
+import { rpcs } from '../rpc-table.ts';
+import { type Role, roles, withIncluded } from '../roles.ts';
+import { TokenChecks } from './token-checks.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lts-tokens-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -1,15 +1,15 @@
 import type { JSONWebKeySet } from 'jose';
-import { LtsError } from '../../errors/lts-error.js';
-import type { IncomingCall } from '../../grpc/handlers.js';
-import type { Clock } from '../../time/clock.js';
-import { type AccessWarning, expiryWarning, warnBeforeMs } from '../access-warnings.js';
-import { type Caller, recordCaller } from '../caller.js';
-import { isPassedOn } from '../passed-caller.js';
-import { textsOf, timeIn } from './claims.js';
-import { Revocations } from './revocations.js';
-import { Rights } from '../rights.js';
-import { rpcAt } from '../rpc-table.js';
-import { TokenKeys, type VerifiedToken } from './token-keys.js';
+import { LtsError } from '../../errors/lts-error.ts';
+import type { IncomingCall } from '../../grpc/handlers.ts';
+import type { Clock } from '../../time/clock.ts';
+import { type AccessWarning, expiryWarning, warnBeforeMs } from '../access-warnings.ts';
+import { type Caller, recordCaller } from '../caller.ts';
+import { isPassedOn } from '../passed-caller.ts';
+import { textsOf, timeIn } from './claims.ts';
+import { Revocations } from './revocations.ts';
+import { Rights } from '../rights.ts';
+import { rpcAt } from '../rpc-table.ts';
+import { TokenKeys, type VerifiedToken } from './token-keys.ts';
 
 /** Time after which a cached token is verified again, with the current keys of the file. */
 const cacheTtlMs = 30_000;

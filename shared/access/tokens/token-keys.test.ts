@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Metadata } from '@grpc/grpc-js';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { TokenIssuer } from '../../../test/kit/token-issuer.js';
-import { VirtualClock } from '../../../test/kit/virtual-clock.js';
-import { makeSigningKeys, makeToken, type SigningKeys } from './signing.js';
-import { TokenChecks } from './token-checks.js';
-import { TokenKeys } from './token-keys.js';
+import { TokenIssuer } from '../../../test/kit/token-issuer.ts';
+import { VirtualClock } from '../../../test/kit/virtual-clock.ts';
+import { makeSigningKeys, makeToken, type SigningKeys } from './signing.ts';
+import { TokenChecks } from './token-checks.ts';
+import { TokenKeys } from './token-keys.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lts-providers-'));
 const clock = new VirtualClock();

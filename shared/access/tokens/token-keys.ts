@@ -1,15 +1,15 @@
 import { join } from 'node:path';
 import type { JWK, JWTVerifyOptions } from 'jose';
-import { LtsError, messageOf } from '../../errors/lts-error.js';
-import type { Clock } from '../../time/clock.js';
-import { accessFiles } from '../access-folder.js';
-import { type AccessWarning, fileWarning } from '../access-warnings.js';
-import { audience, type Claims, isFromProvider, loginIssuer, textsOf, timeIn, unverifiedClaims } from './claims.js';
-import { type KeyFile, type Provider, readKeyFile, trustsAnyIssuer, unknownMembers } from './key-file.js';
-import { LastGood } from '../last-good.js';
-import { grantsOf, isIdToken, nameOf, whyNoRoles } from './provider-claims.js';
-import { RemoteKeys } from './remote-keys.js';
-import { isGrant } from '../rights.js';
+import { LtsError, messageOf } from '../../errors/lts-error.ts';
+import type { Clock } from '../../time/clock.ts';
+import { accessFiles } from '../access-folder.ts';
+import { type AccessWarning, fileWarning } from '../access-warnings.ts';
+import { audience, type Claims, isFromProvider, loginIssuer, textsOf, timeIn, unverifiedClaims } from './claims.ts';
+import { type KeyFile, type Provider, readKeyFile, trustsAnyIssuer, unknownMembers } from './key-file.ts';
+import { LastGood } from '../last-good.ts';
+import { grantsOf, isIdToken, nameOf, whyNoRoles } from './provider-claims.ts';
+import { RemoteKeys } from './remote-keys.ts';
+import { isGrant } from '../rights.ts';
 
 /** The accepted signature algorithms. The caller cannot choose others. */
 const algorithms = [

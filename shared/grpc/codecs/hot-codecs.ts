@@ -1,14 +1,14 @@
-import type { Job, Job__Output } from '../generated/lts/v1/Job.js';
-import { endCauseNames } from '../../job/ends/end-cause.js';
-import type { Results } from '../generated/lts/v1/Results.js';
-import type { SubmitResult, SubmitResult__Output } from '../generated/lts/v1/SubmitResult.js';
-import type { SubmitStreamResponse } from '../generated/lts/v1/SubmitStreamResponse.js';
-import type { Task } from '../generated/lts/v1/Task.js';
-import type { TaskResult, TaskResult__Output } from '../generated/lts/v1/TaskResult.js';
-import type { Tasks } from '../generated/lts/v1/Tasks.js';
-import type { WorkRequest } from '../generated/lts/v1/WorkRequest.js';
-import type { WorkResponse } from '../generated/lts/v1/WorkResponse.js';
-import { WireReader, WireWriter } from './wire.js';
+import type { Job, Job__Output } from '../generated/lts/v1/Job.ts';
+import { endCauseNames } from '../../job/ends/end-cause.ts';
+import type { Results } from '../generated/lts/v1/Results.ts';
+import type { SubmitResult, SubmitResult__Output } from '../generated/lts/v1/SubmitResult.ts';
+import type { SubmitStreamResponse } from '../generated/lts/v1/SubmitStreamResponse.ts';
+import type { Task } from '../generated/lts/v1/Task.ts';
+import type { TaskResult, TaskResult__Output } from '../generated/lts/v1/TaskResult.ts';
+import type { Tasks } from '../generated/lts/v1/Tasks.ts';
+import type { WorkRequest } from '../generated/lts/v1/WorkRequest.ts';
+import type { WorkResponse } from '../generated/lts/v1/WorkResponse.ts';
+import { WireReader, WireWriter } from './wire.ts';
 
 /*
  * Quick codecs for the messages that every job needs: the job, the answer to its submission, its task and its result.

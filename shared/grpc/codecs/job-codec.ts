@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import type protobuf from 'protobufjs';
 import { loadProtobuf } from '../../on-demand.cjs';
-import { jobJson } from '../generated/job-json.js';
-import { afterNumber, readNumber, writeNumber } from './wire.js';
-import { decodePlainJob, encodePlainJob } from './hot-codecs.js';
-import type { Job, Job__Output } from '../generated/lts/v1/Job.js';
+import { jobJson } from '../generated/job-json.ts';
+import { afterNumber, readNumber, writeNumber } from './wire.ts';
+import { decodePlainJob, encodePlainJob } from './hot-codecs.ts';
+import type { Job, Job__Output } from '../generated/lts/v1/Job.ts';
 
 /*
  * Encodes and decodes jobs, and edits their bytes without decoding them.

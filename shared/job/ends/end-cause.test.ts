@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { packageRoot } from '../../package-root.js';
-import { endCauseNames, endCauseOf } from './end-cause.js';
+import { packageRoot } from '../../package-root.ts';
+import { endCauseNames, endCauseOf } from './end-cause.ts';
 
 it('has the numbers of the contract', () => {
   const contract = readFileSync(join(packageRoot, 'proto/lts/v1/instance.proto'), 'utf8');

@@ -1,4 +1,4 @@
-import type { EndCause__Output } from '../../grpc/generated/lts/v1/EndCause.js';
+import type { EndCause__Output } from '../../grpc/generated/lts/v1/EndCause.ts';
 
 /** Why a run or an attempt has ended. In code, an ordinary end has none. */
 export type EndCause = Exclude<EndCause__Output, 'END_CAUSE_UNSPECIFIED' | 'END_CAUSE_ORDINARY'>;

@@ -1,5 +1,5 @@
-import type { RetryPolicy__Output } from '../../grpc/generated/lts/v1/RetryPolicy.js';
-import { spread } from '../../text/text-hash.js';
+import type { RetryPolicy__Output } from '../../grpc/generated/lts/v1/RetryPolicy.ts';
+import { spread } from '../../text/text-hash.ts';
 
 /** Delays of retries, in milliseconds. `jitter` is the share by which each may be shortened. */
 export type RetryLaw = { jitter?: number } & (

@@ -1,7 +1,7 @@
-import { isId, timeOfId } from '../../ids.js';
-import { type Clock, systemClock } from '../../time/clock.js';
-import { keepDelay } from '../../time/relative-time.js';
-import { milliseconds, refuse, type Values } from '../field-checks.js';
+import { isId, timeOfId } from '../../ids.ts';
+import { type Clock, systemClock } from '../../time/clock.ts';
+import { keepDelay } from '../../time/relative-time.ts';
+import { milliseconds, refuse, type Values } from '../field-checks.ts';
 
 /** Checks a delay. A number may come from jitter, or from a time that has just passed. */
 export function delayMsOf(delay: unknown, field: string): number {

@@ -1,4 +1,4 @@
-import type { JobInput, NewJob } from '../new-job.js';
+import type { JobInput, NewJob } from '../new-job.ts';
 
 /** The member of a job that reads its result. A spread copies it, and copies of the package share it. */
 export const resultReader: unique symbol = Symbol.for('light-task-scheduler.result');

@@ -1,6 +1,6 @@
-import { LtsError } from '../../errors/lts-error.js';
-import { parseInstant } from '../../schedule/instant.js';
-import { fieldsWhere } from '../job-fields.js';
+import { LtsError } from '../../errors/lts-error.ts';
+import { parseInstant } from '../../schedule/instant.ts';
+import { fieldsWhere } from '../job-fields.ts';
 
 const timeFields = fieldsWhere(({ form }) => form === 'time');
 

@@ -3,7 +3,7 @@
  * Stores still have such tasks, so these rules are frozen. Long keys of typed jobs are hashed in the same way.
  */
 import { createHash } from 'node:crypto';
-import { olderTaskIdForm } from './older-names.js';
+import { olderTaskIdForm } from './older-names.ts';
 
 const maxLength = 128;
 /** Maximum number of colons in a text that are tried as the end of a job's type. */

@@ -1,7 +1,7 @@
 /* The one rule for task ids, and for the names of parts, batches, durable steps, signals and messages. */
-import { LtsError } from '../../errors/lts-error.js';
-import { runNamedIn, taskOfStep } from '../../workflow/step-elsewhere.js';
-import { type FieldCheck, matching, refusalText } from '../field-checks.js';
+import { LtsError } from '../../errors/lts-error.ts';
+import { runNamedIn, taskOfStep } from '../../workflow/step-elsewhere.ts';
+import { type FieldCheck, matching, refusalText } from '../field-checks.ts';
 
 const maxNameBytes = 1_000;
 /** A lone surrogate has no UTF-8, so two names that differ only in one would become equal. */

@@ -4,10 +4,10 @@
  */
 import { isUtf8 } from 'node:buffer';
 import type protobuf from 'protobufjs';
-import { invalidField } from '../../errors/lts-error.js';
-import { afterField, jobMessage } from '../../grpc/codecs/job-codec.js';
-import { afterNumber, readNumber, writeNumber } from '../../grpc/codecs/wire.js';
-import { halfCharacterFault } from './name-rule.js';
+import { invalidField } from '../../errors/lts-error.ts';
+import { afterField, jobMessage } from '../../grpc/codecs/job-codec.ts';
+import { afterNumber, readNumber, writeNumber } from '../../grpc/codecs/wire.ts';
+import { halfCharacterFault } from './name-rule.ts';
 
 /** The fields of the contract that tell things apart. Mending would make two different values of one equal. */
 export const nameFields: ReadonlySet<string> = new Set([

@@ -1,7 +1,7 @@
-import { periodRuleOf } from '../../calendar/data-period.js';
-import { splitFields } from '../../schedule/cron-dialect.js';
-import type { AnyJob } from '../job-field.js';
-import { splitExpressions } from '../../schedule/lists/cron-list.js';
+import { periodRuleOf } from '../../calendar/data-period.ts';
+import { splitFields } from '../../schedule/cron-dialect.ts';
+import type { AnyJob } from '../job-field.ts';
+import { splitExpressions } from '../../schedule/lists/cron-list.ts';
 
 /** Returns a mistake if Spring, whose expressions have six fields too, would fire on fewer days. */
 export function bothDayFields({ cron_expression: expression = '', cron_dialect: dialect }: AnyJob): string | undefined {

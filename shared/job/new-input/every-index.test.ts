@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { Job } from '../../grpc/generated/lts/v1/Job.js';
-import { withEveryIndex } from './every-index.js';
+import type { Job } from '../../grpc/generated/lts/v1/Job.ts';
+import { withEveryIndex } from './every-index.ts';
 
 const unstated: Job = { sharding: { broadcast: true } };
 const stated: Job = { sharding: { broadcast: true, every_index: true } };

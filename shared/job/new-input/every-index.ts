@@ -1,6 +1,6 @@
 /** The default of `every_index`. A stored broadcast without the field skips workers that leave, so new ones store it. */
-import { withJobs } from '../../workflow/with-jobs.js';
-import type { AnyJob } from '../job-field.js';
+import { withJobs } from '../../workflow/with-jobs.ts';
+import type { AnyJob } from '../job-field.ts';
 
 /** Whether a job is a broadcast that does not state `every_index`. */
 export function lacksEveryIndex({ sharding }: AnyJob): boolean {

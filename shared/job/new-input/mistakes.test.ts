@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import type { Job } from '../../grpc/generated/lts/v1/Job.js';
-import type { Edge } from '../../grpc/generated/lts/v1/Edge.js';
-import type { Step } from '../../grpc/generated/lts/v1/Step.js';
-import { mistakesOf } from './mistakes.js';
+import type { Job } from '../../grpc/generated/lts/v1/Job.ts';
+import type { Edge } from '../../grpc/generated/lts/v1/Edge.ts';
+import type { Step } from '../../grpc/generated/lts/v1/Step.ts';
+import { mistakesOf } from './mistakes.ts';
 
 const around = (job: Job): Job => ({ workflow: { steps: [{ name: 's', job }] } });
 const held: Job = {

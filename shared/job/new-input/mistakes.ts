@@ -1,13 +1,13 @@
 /** Refuses settings that would be ignored or misread. Stored jobs may have them, so only new input is checked. */
-import { periodRuleOf } from '../../calendar/data-period.js';
-import { LtsError } from '../../errors/lts-error.js';
-import { isEmptyValue } from '../../grpc/empty-value.js';
-import { shardCount } from '../sharding.js';
-import type { Step } from '../../grpc/generated/lts/v1/Step.js';
-import type { Sharding } from '../../grpc/generated/lts/v1/Sharding.js';
-import type { AnyJob, JobFieldName } from '../job-field.js';
-import { bothDayFields, shortMonths } from './cron-days.js';
-import { lacksEveryIndex } from './every-index.js';
+import { periodRuleOf } from '../../calendar/data-period.ts';
+import { LtsError } from '../../errors/lts-error.ts';
+import { isEmptyValue } from '../../grpc/empty-value.ts';
+import { shardCount } from '../sharding.ts';
+import type { Step } from '../../grpc/generated/lts/v1/Step.ts';
+import type { Sharding } from '../../grpc/generated/lts/v1/Sharding.ts';
+import type { AnyJob, JobFieldName } from '../job-field.ts';
+import { bothDayFields, shortMonths } from './cron-days.ts';
+import { lacksEveryIndex } from './every-index.ts';
 
 const maxListedMistakes = 5;
 const notForWaits = [

@@ -1,4 +1,4 @@
-import { LtsError } from '../../errors/lts-error.js';
+import { LtsError } from '../../errors/lts-error.ts';
 
 /** The refusal of a cancel that names only the task of a schedule. It may mean the schedule or its runs. */
 export function scheduleCancelRefusal(nodeGroup: string, taskId: string): LtsError {

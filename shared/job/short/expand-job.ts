@@ -4,13 +4,13 @@
  *
  * It refuses nothing: a job with a contradiction keeps its short fields, and the usual checks name them.
  */
-import { encodeJob, hasField, mapField, readGivenFields, withoutFields } from '../../grpc/codecs/job-codec.js';
-import type { Job, Job__Output } from '../../grpc/generated/lts/v1/Job.js';
-import { isId, timeOfId } from '../../ids.js';
-import { builtInTypeOf } from '../built-in-jobs.js';
-import { needsTaskId } from '../check-job.js';
-import { durationMs } from '../field-checks.js';
-import { unknownField } from '../unknown-field.js';
+import { encodeJob, hasField, mapField, readGivenFields, withoutFields } from '../../grpc/codecs/job-codec.ts';
+import type { Job, Job__Output } from '../../grpc/generated/lts/v1/Job.ts';
+import { isId, timeOfId } from '../../ids.ts';
+import { builtInTypeOf } from '../built-in-jobs.ts';
+import { needsTaskId } from '../check-job.ts';
+import { durationMs } from '../field-checks.ts';
+import { unknownField } from '../unknown-field.ts';
 
 /** Numbers of fields in job.proto, which cannot change. */
 const field = { taskId: 1, repeatInterval: 23, repeatCount: 24, workflow: 53, payloadText: 63, delay: 64 } as const;

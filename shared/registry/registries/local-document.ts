@@ -1,7 +1,7 @@
-import { LtsError } from '../../errors/lts-error.js';
-import { checkDocumentSize, checkExpected } from '../limits.js';
-import type { DocumentValue, RegistryDocument, Subscription } from '../registry.js';
-import type { LocalRegistryHub } from './local-hub.js';
+import { LtsError } from '../../errors/lts-error.ts';
+import { checkDocumentSize, checkExpected } from '../limits.ts';
+import type { DocumentValue, RegistryDocument, Subscription } from '../registry.ts';
+import type { LocalRegistryHub } from './local-hub.ts';
 
 /** A document of the hub, seen through one session. */
 export class LocalDocument implements RegistryDocument {

@@ -1,9 +1,9 @@
-import { LtsError } from '../../errors/lts-error.js';
-import type { Logger } from '../../log/logger.js';
-import { oneTimeEvent } from '../../one-time-event.js';
-import { Listeners } from '../listeners.js';
-import type { Election, Member, Registration, Subscription } from '../registry.js';
-import type { LocalRegistryHub } from './local-hub.js';
+import { LtsError } from '../../errors/lts-error.ts';
+import type { Logger } from '../../log/logger.ts';
+import { oneTimeEvent } from '../../one-time-event.ts';
+import { Listeners } from '../listeners.ts';
+import type { Election, Member, Registration, Subscription } from '../registry.ts';
+import type { LocalRegistryHub } from './local-hub.ts';
 
 /** An entry that a local registry maintains across suspended and expired sessions. */
 export interface LocalEntry {

@@ -1,4 +1,4 @@
-import type { DocumentValue, ElectionNode, Member, MemberKind } from '../registry.js';
+import type { DocumentValue, ElectionNode, Member, MemberKind } from '../registry.ts';
 
 /** A position in an election queue, with its owner. */
 export interface LocalNode extends ElectionNode {

@@ -1,8 +1,8 @@
-import { LtsError } from '../../errors/lts-error.js';
-import { type Logger, silentLogger } from '../../log/logger.js';
-import { checkCandidate, checkDocumentPath, checkName } from '../limits.js';
-import { Listeners } from '../listeners.js';
-import { checkMember, compareMembers } from '../member-codec.js';
+import { LtsError } from '../../errors/lts-error.ts';
+import { type Logger, silentLogger } from '../../log/logger.ts';
+import { checkCandidate, checkDocumentPath, checkName } from '../limits.ts';
+import { Listeners } from '../listeners.ts';
+import { checkMember, compareMembers } from '../member-codec.ts';
 import type {
   DocumentValue,
   Election,
@@ -14,10 +14,10 @@ import type {
   RegistryDocument,
   RegistryState,
   Subscription,
-} from '../registry.js';
-import { LocalDocument } from './local-document.js';
-import { LocalElection, type LocalEntry, LocalRegistration } from './local-entries.js';
-import { LocalRegistryHub, type LocalSession } from './local-hub.js';
+} from '../registry.ts';
+import { LocalDocument } from './local-document.ts';
+import { LocalElection, type LocalEntry, LocalRegistration } from './local-entries.ts';
+import { LocalRegistryHub, type LocalSession } from './local-hub.ts';
 
 /**
  * A registry inside one process, over a hub that several of them may share. For standalone use it is always LOCAL;

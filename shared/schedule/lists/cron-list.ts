@@ -1,5 +1,5 @@
-import type { CronTimetable } from '../cron-timetable.js';
-import type { Timetable } from '../timetable.js';
+import type { CronTimetable } from '../cron-timetable.ts';
+import type { Timetable } from '../timetable.ts';
 
 /** Returns the expressions of a schedule, which semicolons separate. */
 export function splitExpressions(text: string): string[] {

@@ -1,6 +1,6 @@
-import { maxStateBytes } from '../../job/run-state.js';
-import { type Journal, type JournalEntry, isInBackoff } from '../journal.js';
-import { applyRecord, type ChunkedJournal, chunkOf, type JournalChunk, type JournalRecord } from '../journal-chunks.js';
+import { maxStateBytes } from '../../job/run-state.ts';
+import { type Journal, type JournalEntry, isInBackoff } from '../journal.ts';
+import { applyRecord, type ChunkedJournal, chunkOf, type JournalChunk, type JournalRecord } from '../journal-chunks.ts';
 
 export type JournalFields = Omit<Journal, 'lts.durable' | 'entries'>;
 

@@ -1,5 +1,5 @@
 /* The rules by which an attempt goes on from a stored journal, and by which compensations are protected. */
-import { derivedId, timeOfId } from '../../ids.js';
+import { derivedId, timeOfId } from '../../ids.ts';
 import {
   hasFailedParts,
   isFailure,
@@ -8,9 +8,9 @@ import {
   obstacleAt,
   stateOfEntry,
   unsavedStepOf,
-} from '../journal.js';
-import { applyRecord, type JournalRecord } from '../journal-chunks.js';
-import type { JournalFields } from './journal-records.js';
+} from '../journal.ts';
+import { applyRecord, type JournalRecord } from '../journal-chunks.ts';
+import type { JournalFields } from './journal-records.ts';
 
 /** The facts of the attempt that goes on. */
 export interface ResumingAttempt {

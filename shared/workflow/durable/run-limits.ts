@@ -1,4 +1,4 @@
-import { type JournalEntry, jsonOfEntry, type StepError } from '../journal.js';
+import { type JournalEntry, jsonOfEntry, type StepError } from '../journal.ts';
 
 const mebibyte = 1024 * 1024;
 const maxResultBytes = mebibyte;

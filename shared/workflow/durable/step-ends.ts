@@ -1,9 +1,9 @@
 /* The rules by which a try of a step fails, and by which a wait ends. */
-import type { Job__Output } from '../../grpc/generated/lts/v1/Job.js';
-import type { RunMessage__Output } from '../../grpc/generated/lts/v1/RunMessage.js';
-import { retryDelay, type RetryLaw } from '../../job/ends/retry-delay.js';
-import { capText } from '../../text/cap-text.js';
-import type { JournalEntry, StepError } from '../journal.js';
+import type { Job__Output } from '../../grpc/generated/lts/v1/Job.ts';
+import type { RunMessage__Output } from '../../grpc/generated/lts/v1/RunMessage.ts';
+import { retryDelay, type RetryLaw } from '../../job/ends/retry-delay.ts';
+import { capText } from '../../text/cap-text.ts';
+import type { JournalEntry, StepError } from '../journal.ts';
 
 const maxErrorBytes = 1_000;
 

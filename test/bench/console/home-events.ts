@@ -1,6 +1,6 @@
 import type { Browser } from 'playwright-core';
-import { systemClock } from '../../../shared/time/clock.js';
-import { openPage } from '../../harness/console/browser.js';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { openPage } from '../../harness/console/browser.ts';
 
 const settleMs = 3_000;
 

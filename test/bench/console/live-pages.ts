@@ -1,16 +1,16 @@
 import type { Browser } from 'playwright-core';
-import { JobClient } from '../../../services/job-client/index.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { every } from '../../../shared/time/every.js';
-import { openPage } from '../../harness/console/browser.js';
-import { eventually } from '../../kit/eventually.js';
-import { storeParent } from '../frame/disk.js';
-import { median } from '../frame/statistics.js';
-import { LightWorker } from '../ours/light-worker.js';
-import { startTrackers } from '../ours/servers.js';
-import type { Options } from '../options.js';
-import { timeOf } from './page-times.js';
-import { post, startConsole } from './start-console.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { every } from '../../../shared/time/every.ts';
+import { openPage } from '../../harness/console/browser.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { storeParent } from '../frame/disk.ts';
+import { median } from '../frame/statistics.ts';
+import { LightWorker } from '../ours/light-worker.ts';
+import { startTrackers } from '../ours/servers.ts';
+import type { Options } from '../options.ts';
+import { timeOf } from './page-times.ts';
+import { post, startConsole } from './start-console.ts';
 
 const workers = 1_000;
 const jobsPerSecond = 200;

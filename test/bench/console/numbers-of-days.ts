@@ -1,8 +1,8 @@
-import { type CountedRuns, hourMs, minuteMs } from '../../../services/job-tracker/store/statistics-store.js';
-import type { QueueStore } from '../../../services/job-tracker/store/queue-store.js';
-import { RunCounts } from '../../../services/job-tracker/operations/statistics/run-counts.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { history } from '../growth/history.js';
+import { type CountedRuns, hourMs, minuteMs } from '../../../services/job-tracker/store/statistics-store.ts';
+import type { QueueStore } from '../../../services/job-tracker/store/queue-store.ts';
+import { RunCounts } from '../../../services/job-tracker/operations/statistics/run-counts.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { history } from '../growth/history.ts';
 
 /** All minutes that a tracker keeps, and as many hours as the pages show. */
 const kept = [

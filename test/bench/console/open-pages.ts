@@ -3,7 +3,7 @@
  * time that the submits took.
  */
 import { type ClientRequest, get } from 'node:http';
-import { serve } from '../frame/child.js';
+import { serve } from '../frame/child.ts';
 
 let requests: ClientRequest[] = [];
 

@@ -1,10 +1,10 @@
 import type { Browser } from 'playwright-core';
-import { systemClock } from '../../../shared/time/clock.js';
-import { openPage } from '../../harness/console/browser.js';
-import { median } from '../frame/statistics.js';
-import { history } from '../growth/history.js';
-import { whole } from '../scenarios/numbers.js';
-import { post } from './start-console.js';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { openPage } from '../../harness/console/browser.ts';
+import { median } from '../frame/statistics.ts';
+import { history } from '../growth/history.ts';
+import { whole } from '../scenarios/numbers.ts';
+import { post } from './start-console.ts';
 
 const times = 5;
 

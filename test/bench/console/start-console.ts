@@ -1,7 +1,7 @@
 import { join } from 'node:path';
-import { serverFolder } from '../../kit/own-server.js';
-import { lastingPort } from '../../kit/ports.js';
-import { reachable, serviceOf } from '../ours/servers.js';
+import { serverFolder } from '../../kit/own-server.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { reachable, serviceOf } from '../ours/servers.ts';
 
 /** A running console with its gateway. */
 export interface Console {

@@ -1,12 +1,12 @@
 import type { Browser } from 'playwright-core';
-import { type CounterDeps, RunCounter } from '../../../services/job-tracker/operations/statistics/run-counter.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { Child } from '../frame/child.js';
-import { storeParent } from '../frame/disk.js';
-import type { Options } from '../options.js';
-import { FullLoad, type LoadCost } from '../ours/full-load.js';
-import { homeEvents } from './home-events.js';
-import { startConsole } from './start-console.js';
+import { type CounterDeps, RunCounter } from '../../../services/job-tracker/operations/statistics/run-counter.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { Child } from '../frame/child.ts';
+import { storeParent } from '../frame/disk.ts';
+import type { Options } from '../options.ts';
+import { FullLoad, type LoadCost } from '../ours/full-load.ts';
+import { homeEvents } from './home-events.ts';
+import { startConsole } from './start-console.ts';
 
 export const openPagesCount = 50;
 /** Short against changes in the speed of the machine, and out of step with what a tracker does every few seconds. */

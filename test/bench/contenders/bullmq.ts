@@ -1,8 +1,8 @@
-import { startRedis } from '../../kit/redis.js';
-import type { Contender } from '../contender.js';
-import { ProcessContender } from '../frame/process-contender.js';
-import { type Place, startDistantPostgres, startRelay } from '../frame/relay.js';
-import type { BullmqSettings } from '../peers/bullmq-settings.js';
+import { startRedis } from '../../kit/redis.ts';
+import type { Contender } from '../contender.ts';
+import { ProcessContender } from '../frame/process-contender.ts';
+import { type Place, startDistantPostgres, startRelay } from '../frame/relay.ts';
+import type { BullmqSettings } from '../peers/bullmq-settings.ts';
 
 const scripts = {
   producerScript: new URL('../peers/bullmq-producer.js', import.meta.url),

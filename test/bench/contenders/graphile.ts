@@ -1,7 +1,7 @@
-import type { Contender } from '../contender.js';
-import { ProcessContender } from '../frame/process-contender.js';
-import { type Place, startDistantPostgres } from '../frame/relay.js';
-import { documentedSettings, type GraphileSettings } from '../peers/graphile-settings.js';
+import type { Contender } from '../contender.ts';
+import { ProcessContender } from '../frame/process-contender.ts';
+import { type Place, startDistantPostgres } from '../frame/relay.ts';
+import { documentedSettings, type GraphileSettings } from '../peers/graphile-settings.ts';
 
 /** graphile-worker as its documentation tunes it for throughput: jobs fetched 500 at a time, completions in batches. */
 export function documentedGraphile(place: Place): Contender {

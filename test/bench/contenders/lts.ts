@@ -1,10 +1,10 @@
 import { join } from 'node:path';
-import type { Contender } from '../contender.js';
-import { ProcessContender } from '../frame/process-contender.js';
-import { startMonitoredTrackers } from '../ours/monitored-trackers.js';
-import { type RelayedTrackers, startRelayedTrackers } from '../ours/relayed-trackers.js';
-import type { LtsSettings } from '../ours/settings.js';
-import { startTrackers, type Trackers, type TrackersOptions } from '../ours/servers.js';
+import type { Contender } from '../contender.ts';
+import { ProcessContender } from '../frame/process-contender.ts';
+import { startMonitoredTrackers } from '../ours/monitored-trackers.ts';
+import { type RelayedTrackers, startRelayedTrackers } from '../ours/relayed-trackers.ts';
+import type { LtsSettings } from '../ours/settings.ts';
+import { startTrackers, type Trackers, type TrackersOptions } from '../ours/servers.ts';
 
 /** Number of slots over all groups. Fewer limit the rate, more do not raise it. */
 const workThreads = 4_000;

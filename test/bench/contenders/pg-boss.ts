@@ -1,7 +1,7 @@
-import type { Contender } from '../contender.js';
-import { ProcessContender } from '../frame/process-contender.js';
-import { type Place, startDistantPostgres } from '../frame/relay.js';
-import { installExtraPeers } from '../peers/extra-peers.js';
+import type { Contender } from '../contender.ts';
+import { ProcessContender } from '../frame/process-contender.ts';
+import { type Place, startDistantPostgres } from '../frame/relay.ts';
+import { installExtraPeers } from '../peers/extra-peers.ts';
 
 /** pg-boss, whose workers fetch batches without a pause while these are full. It has neither logs nor results. */
 export function pgBoss(place: Place): Contender {

@@ -1,5 +1,5 @@
 import { type ChildProcess, fork } from 'node:child_process';
-import { withDeadline } from '../../../shared/time/deadline.js';
+import { withDeadline } from '../../../shared/time/deadline.ts';
 
 /** A call to a child process, and its answer. Structured clone transfers them, so typed arrays keep their type. */
 interface Call {

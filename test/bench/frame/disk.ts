@@ -1,8 +1,8 @@
 import { closeSync, fdatasyncSync, mkdtempSync, openSync, rmSync, statfsSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { machineNow } from './machine-clock.js';
-import { median } from './statistics.js';
+import { machineNow } from './machine-clock.ts';
+import { median } from './statistics.ts';
 
 const magicOfTmpfs = 0x01021994;
 const writes = 50;

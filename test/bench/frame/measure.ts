@@ -1,11 +1,11 @@
-import { systemClock } from '../../../shared/time/clock.js';
-import type { Measurement, Work } from '../contender.js';
-import type { Child } from './child.js';
-import { machineNow } from './machine-clock.js';
-import { processorMs } from './processor.js';
-import type { SubmitOrder, Submitted } from './producer.js';
-import { percentilesOf } from './statistics.js';
-import type { WitnessRecord } from './witness.js';
+import { systemClock } from '../../../shared/time/clock.ts';
+import type { Measurement, Work } from '../contender.ts';
+import type { Child } from './child.ts';
+import { machineNow } from './machine-clock.ts';
+import { processorMs } from './processor.ts';
+import type { SubmitOrder, Submitted } from './producer.ts';
+import { percentilesOf } from './statistics.ts';
+import type { WitnessRecord } from './witness.ts';
 
 /** Time without a run after which missing jobs count as lost. */
 const stallMs = 20_000;

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { systemClock } from '../../../shared/time/clock.js';
+import { systemClock } from '../../../shared/time/clock.ts';
 
 const everyMs = 500;
 

@@ -1,6 +1,6 @@
-import type { Contender, Measurement, Work } from '../contender.js';
-import { Child } from './child.js';
-import { measure } from './measure.js';
+import type { Contender, Measurement, Work } from '../contender.ts';
+import { Child } from './child.ts';
+import { measure } from './measure.ts';
 
 /** The servers of a job system, and what its producer and its worker need to know to reach them. */
 export interface Servers<ProducerSettings, WorkerSettings> {

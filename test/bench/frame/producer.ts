@@ -1,10 +1,10 @@
 import { randomBytes } from 'node:crypto';
-import { systemClock } from '../../../shared/time/clock.js';
-import type { Work } from '../contender.js';
-import { serve } from './child.js';
-import { machineNow } from './machine-clock.js';
-import { Witness } from './witness.js';
-import { type Await, ranOrStalled } from './worker.js';
+import { systemClock } from '../../../shared/time/clock.ts';
+import type { Work } from '../contender.ts';
+import { serve } from './child.ts';
+import { machineNow } from './machine-clock.ts';
+import { Witness } from './witness.ts';
+import { type Await, ranOrStalled } from './worker.ts';
 
 /** One job. Its number is unique in a store. */
 export interface BenchJob {

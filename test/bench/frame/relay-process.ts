@@ -1,8 +1,8 @@
 // A process that passes TCP connections to a port of this machine, and delays their bytes in both directions.
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
-import { systemClock } from '../../../shared/time/clock.js';
-import { serve } from './child.js';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { serve } from './child.ts';
 
 const host = '127.0.0.1';
 

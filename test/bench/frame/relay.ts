@@ -1,5 +1,5 @@
-import { type Postgres, startPostgres } from '../../kit/postgres.js';
-import { Child } from './child.js';
+import { type Postgres, startPostgres } from '../../kit/postgres.ts';
+import { Child } from './child.ts';
 
 /** Where the servers of a contender are. */
 export interface Place {

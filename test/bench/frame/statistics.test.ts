@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { median, percentile, percentilesOf } from './statistics.js';
+import { median, percentile, percentilesOf } from './statistics.ts';
 
 test('the median of an even count is the mean of both middle values', () => {
   expect(median([9, 1, 5])).toBe(5);

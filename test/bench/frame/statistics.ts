@@ -1,4 +1,4 @@
-import type { Percentiles } from '../contender.js';
+import type { Percentiles } from '../contender.ts';
 
 /** The value below which `share` (0 to 1) of the sorted values lie; NaN when there are none. */
 export function percentile(sorted: ArrayLike<number>, share: number): number {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Witness } from './witness.js';
+import { Witness } from './witness.ts';
 
 test('counts different jobs and repeated runs separately', () => {
   const witness = new Witness();

@@ -1,4 +1,4 @@
-import { machineNow } from './machine-clock.js';
+import { machineNow } from './machine-clock.ts';
 
 /** Starts of jobs as the tasks saw them, by job number. */
 export interface WitnessRecord {

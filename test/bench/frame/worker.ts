@@ -1,8 +1,8 @@
-import { systemClock } from '../../../shared/time/clock.js';
-import type { Work } from '../contender.js';
-import { serve } from './child.js';
-import { machineNow } from './machine-clock.js';
-import { Witness, type WitnessRecord } from './witness.js';
+import { systemClock } from '../../../shared/time/clock.ts';
+import type { Work } from '../contender.ts';
+import { serve } from './child.ts';
+import { machineNow } from './machine-clock.ts';
+import { Witness, type WitnessRecord } from './witness.ts';
 
 /** The worker of a job system. Its task reports the number of its job to the witness. */
 export interface Worker {

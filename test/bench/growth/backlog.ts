@@ -3,14 +3,14 @@ import { once } from 'node:events';
 import { createWriteStream } from 'node:fs';
 import { join } from 'node:path';
 import { finished } from 'node:stream/promises';
-import { JobClient } from '../../../services/job-client/index.js';
-import { packageRoot } from '../../../shared/package-root.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { storeParent } from '../frame/disk.js';
-import { median } from '../frame/statistics.js';
-import type { StoreName } from '../options.js';
-import { LightWorker } from '../ours/light-worker.js';
-import { allOwn, startTrackers, type Trackers } from '../ours/servers.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { storeParent } from '../frame/disk.ts';
+import { median } from '../frame/statistics.ts';
+import type { StoreName } from '../options.ts';
+import { LightWorker } from '../ours/light-worker.ts';
+import { allOwn, startTrackers, type Trackers } from '../ours/servers.ts';
 
 /** Number of workers that connect one after the other, each for one job. */
 const workers = 15;

@@ -1,7 +1,7 @@
-import { systemClock } from '../../../shared/time/clock.js';
-import { median } from '../frame/statistics.js';
-import { decimals, whole } from '../scenarios/numbers.js';
-import { type Asked, combinedFilters, firstPage } from './queries.js';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { median } from '../frame/statistics.ts';
+import { decimals, whole } from '../scenarios/numbers.ts';
+import { type Asked, combinedFilters, firstPage } from './queries.ts';
 
 const budgetMs = 50;
 const times = 3;

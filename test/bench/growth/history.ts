@@ -1,10 +1,10 @@
 import Database from 'better-sqlite3';
 import pg from 'pg';
-import { createPostgresStore } from '../../../services/job-tracker/store/postgres/postgres-store.js';
-import { createSqliteStore } from '../../../services/job-tracker/store/sqlite/sqlite-store.js';
-import type { QueueStore } from '../../../services/job-tracker/store/queue-store.js';
-import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { systemClock } from '../../../shared/time/clock.js';
+import { createPostgresStore } from '../../../services/job-tracker/store/postgres/postgres-store.ts';
+import { createSqliteStore } from '../../../services/job-tracker/store/sqlite/sqlite-store.ts';
+import type { QueueStore } from '../../../services/job-tracker/store/queue-store.ts';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
 
 /** Number of runs that one statement inserts. */
 const atOnce = 100_000;

@@ -1,6 +1,6 @@
-import type { InstanceFilter, WithStatus } from '../../../services/job-tracker/store/status-store.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { history } from './history.js';
+import type { InstanceFilter, WithStatus } from '../../../services/job-tracker/store/status-store.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { history } from './history.ts';
 
 /** The part of the store that queries need. */
 export type Asked = WithStatus<'listInstances'>;

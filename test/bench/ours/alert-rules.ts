@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { lts } from '../../kit/lts.js';
-import type { Trackers } from './servers.js';
-import { nodeGroupOf } from './settings.js';
+import { lts } from '../../kit/lts.ts';
+import type { Trackers } from './servers.ts';
+import { nodeGroupOf } from './settings.ts';
 
 const kinds = [
   { on: ['FAILED'] },

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { lts } from '../../kit/lts.js';
-import type { Trackers } from './servers.js';
+import { lts } from '../../kit/lts.ts';
+import type { Trackers } from './servers.ts';
 
 /** Stores a version of the calendar of all schedules: 300 past holidays, so that it closes none of their times. */
 export async function putCalendar({ addresses: [target = ''], folder }: Trackers, version: number): Promise<void> {

@@ -1,9 +1,9 @@
-import { systemClock } from '../../../shared/time/clock.js';
-import { serve } from '../frame/child.js';
-import { machineNow } from '../frame/machine-clock.js';
-import { percentilesOf } from '../frame/statistics.js';
-import { LightWorker } from './light-worker.js';
-import { type LtsSettings, nodeGroupOf } from './settings.js';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { serve } from '../frame/child.ts';
+import { machineNow } from '../frame/machine-clock.ts';
+import { percentilesOf } from '../frame/statistics.ts';
+import { LightWorker } from './light-worker.ts';
+import { type LtsSettings, nodeGroupOf } from './settings.ts';
 
 /** Duration of each run, and of the measurement. */
 export interface BusyOrder {

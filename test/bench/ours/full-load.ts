@@ -1,11 +1,11 @@
-import { JobClient } from '../../../services/job-client/index.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { storeParent } from '../frame/disk.js';
-import { processorMs } from '../frame/processor.js';
-import { percentilesOf } from '../frame/statistics.js';
-import type { Options } from '../options.js';
-import { LightWorker } from './light-worker.js';
-import { startTrackers, type Trackers } from './servers.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { storeParent } from '../frame/disk.ts';
+import { processorMs } from '../frame/processor.ts';
+import { percentilesOf } from '../frame/statistics.ts';
+import type { Options } from '../options.ts';
+import { LightWorker } from './light-worker.ts';
+import { startTrackers, type Trackers } from './servers.ts';
 
 const group = 'load';
 const slots = 1_000;

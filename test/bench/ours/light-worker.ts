@@ -1,10 +1,10 @@
 import { type ClientDuplexStream, credentials } from '@grpc/grpc-js';
-import { contract } from '../../../shared/grpc/contract.js';
-import type { TaskResult } from '../../../shared/grpc/generated/lts/v1/TaskResult.js';
-import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequest.js';
-import type { WorkResponse__Output } from '../../../shared/grpc/generated/lts/v1/WorkResponse.js';
-import { newId } from '../../../shared/ids.js';
-import { systemClock } from '../../../shared/time/clock.js';
+import { contract } from '../../../shared/grpc/contract.ts';
+import type { TaskResult } from '../../../shared/grpc/generated/lts/v1/TaskResult.ts';
+import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequest.ts';
+import type { WorkResponse__Output } from '../../../shared/grpc/generated/lts/v1/WorkResponse.ts';
+import { newId } from '../../../shared/ids.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
 
 /** Time for which results and slots are collected before they are sent. */
 const gatherMs = 1;

@@ -1,7 +1,7 @@
-import { systemClock } from '../../../shared/time/clock.js';
-import { every } from '../../../shared/time/every.js';
-import { addAlertRules } from './alert-rules.js';
-import { startTrackers, type Trackers, type TrackersOptions } from './servers.js';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { every } from '../../../shared/time/every.ts';
+import { addAlertRules } from './alert-rules.ts';
+import { startTrackers, type Trackers, type TrackersOptions } from './servers.ts';
 
 const scrapeIntervalMs = 1_000;
 const ruleCount = 100;

@@ -1,8 +1,8 @@
-import { JobClient, type NewJob } from '../../../services/job-client/index.js';
-import { eventually } from '../../kit/eventually.js';
-import { LightWorker } from './light-worker.js';
-import { Queues } from './queues.js';
-import { limitKeyOf, nodeGroupOf } from './settings.js';
+import { JobClient, type NewJob } from '../../../services/job-client/index.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { LightWorker } from './light-worker.ts';
+import { Queues } from './queues.ts';
+import { limitKeyOf, nodeGroupOf } from './settings.ts';
 
 const group = nodeGroupOf(0, 1);
 const largeKey = 'large';

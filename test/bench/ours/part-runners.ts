@@ -1,6 +1,6 @@
-import type { NamedPart, RunnerContext, Runners } from '../../../services/task-tracker/index.js';
-import { jobType } from '../../../services/task-tracker/job-type.js';
-import { systemClock } from '../../../shared/time/clock.js';
+import type { NamedPart, RunnerContext, Runners } from '../../../services/task-tracker/index.ts';
+import { jobType } from '../../../services/task-tracker/job-type.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
 
 /** How long the steps of a run with parts took, in milliseconds. */
 export interface MapTimes {

@@ -1,8 +1,8 @@
-import { type OwnServer, serverFolder } from '../../kit/own-server.js';
-import { lastingPort } from '../../kit/ports.js';
-import { storeParent } from '../frame/disk.js';
-import type { Options } from '../options.js';
-import { reachable, serviceOf, startTrackers } from './servers.js';
+import { type OwnServer, serverFolder } from '../../kit/own-server.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { storeParent } from '../frame/disk.ts';
+import type { Options } from '../options.ts';
+import { reachable, serviceOf, startTrackers } from './servers.ts';
 
 /** The addresses of a tracker, a gateway and a console. */
 export interface PollServers {

@@ -1,9 +1,9 @@
 import { Agent, request } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { Client } from '@grpc/grpc-js';
-import { openStreamClient } from '../../../shared/grpc/channel.js';
-import { ConnectionPool } from '../../../shared/grpc/connection-pool.js';
-import { answerOf, startCall } from '../../../shared/grpc/unary-call.js';
+import { openStreamClient } from '../../../shared/grpc/channel.ts';
+import { ConnectionPool } from '../../../shared/grpc/connection-pool.ts';
+import { answerOf, startCall } from '../../../shared/grpc/unary-call.ts';
 
 /** Calls a method of TaskService. */
 export type TaskCall = (

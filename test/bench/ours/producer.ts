@@ -1,7 +1,7 @@
-import type * as Library from '../../../services/job-client/index.js';
-import { packageRoot } from '../../../shared/package-root.js';
-import { type BenchJob, serveProducer } from '../frame/producer.js';
-import { limitKeyOf, type LtsSettings, nodeGroupOf } from './settings.js';
+import type * as Library from '../../../services/job-client/index.ts';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { type BenchJob, serveProducer } from '../frame/producer.ts';
+import { limitKeyOf, type LtsSettings, nodeGroupOf } from './settings.ts';
 
 /** Only this outcome means that the job is durable in the store of the scheduler. */
 const accepted = 'SUBMIT_OUTCOME_ACCEPTED';

@@ -1,7 +1,7 @@
-import { openClient } from '../../../shared/grpc/channel.js';
-import { contract } from '../../../shared/grpc/contract.js';
-import type { Queue__Output } from '../../../shared/grpc/generated/lts/v1/Queue.js';
-import { systemClock } from '../../../shared/time/clock.js';
+import { openClient } from '../../../shared/grpc/channel.ts';
+import { contract } from '../../../shared/grpc/contract.ts';
+import type { Queue__Output } from '../../../shared/grpc/generated/lts/v1/Queue.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
 
 type Admin = InstanceType<typeof contract.AdminService>;
 

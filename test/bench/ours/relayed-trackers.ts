@@ -1,6 +1,6 @@
-import { serverFolder } from '../../kit/own-server.js';
-import { lastingPort } from '../../kit/ports.js';
-import { reachable, serviceOf, startTrackers, type Trackers, type TrackersOptions } from './servers.js';
+import { serverFolder } from '../../kit/own-server.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { reachable, serviceOf, startTrackers, type Trackers, type TrackersOptions } from './servers.ts';
 
 export interface RelayedTrackers extends Trackers {
   /** host:port of the gateway for the workers. */

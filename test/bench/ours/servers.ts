@@ -2,16 +2,16 @@ import { connect } from 'node:net';
 import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { openClient } from '../../../shared/grpc/channel.js';
-import { contract } from '../../../shared/grpc/contract.js';
-import { packageRoot } from '../../../shared/package-root.js';
-import { eventually } from '../../kit/eventually.js';
-import { OwnServer, serverFolder } from '../../kit/own-server.js';
-import { lastingPort } from '../../kit/ports.js';
-import type { Postgres } from '../../kit/postgres.js';
-import { ZooKeeperServer } from '../../kit/zookeeper.js';
-import { type Place, startDistantPostgres, startRelay } from '../frame/relay.js';
-import type { RegistryName, StoreName } from '../options.js';
+import { openClient } from '../../../shared/grpc/channel.ts';
+import { contract } from '../../../shared/grpc/contract.ts';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { OwnServer, serverFolder } from '../../kit/own-server.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import type { Postgres } from '../../kit/postgres.ts';
+import { ZooKeeperServer } from '../../kit/zookeeper.ts';
+import { type Place, startDistantPostgres, startRelay } from '../frame/relay.ts';
+import type { RegistryName, StoreName } from '../options.ts';
 
 /** Our trackers as users start them, with the servers that they need. */
 export interface Trackers {

@@ -1,5 +1,5 @@
-import { Outcome, type RunnerContext } from '../../../services/task-tracker/index.js';
-import { machineNow } from '../frame/machine-clock.js';
+import { Outcome, type RunnerContext } from '../../../services/task-tracker/index.ts';
+import { machineNow } from '../frame/machine-clock.ts';
 
 /** The result of a step: its end time, and how long each step so far has waited for the end of the one before. */
 export interface StepTimes {

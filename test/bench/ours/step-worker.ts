@@ -1,7 +1,7 @@
 import { join } from 'node:path';
-import { packageRoot } from '../../../shared/package-root.js';
-import { OwnServer, serverFolder } from '../../kit/own-server.js';
-import { storeParent } from '../frame/disk.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { OwnServer, serverFolder } from '../../kit/own-server.ts';
+import { storeParent } from '../frame/disk.ts';
 
 /** Starts a worker with the runners of `step-runners.ts`, as users do. */
 export function startStepWorker(trackers: readonly string[], nodeGroup: string, number: number): OwnServer {

@@ -1,5 +1,5 @@
-import type { NewJob } from '../../../shared/job/new-job.js';
-import { nodeGroupOf } from './settings.js';
+import type { NewJob } from '../../../shared/job/new-job.ts';
+import { nodeGroupOf } from './settings.ts';
 
 const minuteMs = 60_000;
 const dayMs = 86_400_000;

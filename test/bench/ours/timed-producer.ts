@@ -1,9 +1,9 @@
-import { JobClient } from '../../../services/job-client/index.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { serve } from '../frame/child.js';
-import { machineNow } from '../frame/machine-clock.js';
-import type { LtsSettings } from './settings.js';
-import { type TimedJobs, timedJob, type TimedSettings } from './timed-jobs.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { serve } from '../frame/child.ts';
+import { machineNow } from '../frame/machine-clock.ts';
+import type { LtsSettings } from './settings.ts';
+import { type TimedJobs, timedJob, type TimedSettings } from './timed-jobs.ts';
 
 const perCall = 1_000;
 const callsInFlight = 4;

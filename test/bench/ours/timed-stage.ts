@@ -1,11 +1,11 @@
-import { Child } from '../frame/child.js';
-import { machineNow } from '../frame/machine-clock.js';
-import { storeParent } from '../frame/disk.js';
-import type { Options } from '../options.js';
-import { putCalendar } from './bench-calendar.js';
-import { allOwn, startTrackers, type Trackers } from './servers.js';
-import type { LtsSettings } from './settings.js';
-import type { TimedJobs, TimedSettings } from './timed-jobs.js';
+import { Child } from '../frame/child.ts';
+import { machineNow } from '../frame/machine-clock.ts';
+import { storeParent } from '../frame/disk.ts';
+import type { Options } from '../options.ts';
+import { putCalendar } from './bench-calendar.ts';
+import { allOwn, startTrackers, type Trackers } from './servers.ts';
+import type { LtsSettings } from './settings.ts';
+import type { TimedJobs, TimedSettings } from './timed-jobs.ts';
 
 const workThreads = 1_000;
 const longestStartMs = 300_000;

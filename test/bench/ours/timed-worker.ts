@@ -1,9 +1,9 @@
 import { join } from 'node:path';
-import { TaskTracker } from '../../../services/task-tracker/index.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { serve } from '../frame/child.js';
-import { StartRecord } from '../frame/start-record.js';
-import { type LtsSettings, nodeGroupOf } from './settings.js';
+import { TaskTracker } from '../../../services/task-tracker/index.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { serve } from '../frame/child.ts';
+import { StartRecord } from '../frame/start-record.ts';
+import { type LtsSettings, nodeGroupOf } from './settings.ts';
 
 /** Workers in this process, one for each group. Their runs only record their start. */
 let workers: TaskTracker[] = [];

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
-import { TaskTracker } from '../../../services/task-tracker/index.js';
-import { runners } from '../../harness/cluster/witness-runners.js';
-import { serve } from '../frame/child.js';
-import { type LtsSettings, nodeGroupOf, nodeIdOf } from './settings.js';
+import { TaskTracker } from '../../../services/task-tracker/index.ts';
+import { runners } from '../../harness/cluster/witness-runners.ts';
+import { serve } from '../frame/child.ts';
+import { type LtsSettings, nodeGroupOf, nodeIdOf } from './settings.ts';
 
 /** One worker a group, in this process, whose runs write down that they began and ended. */
 let workers: TaskTracker[] = [];

@@ -1,9 +1,9 @@
 import { dirname, join } from 'node:path';
 // The scenario backlog must not measure the loading of the library.
-import * as own from '../../../services/task-tracker/index.js';
-import { serveWorker } from '../frame/worker.js';
-import { Queues } from './queues.js';
-import { type LtsSettings, nodeGroupOf } from './settings.js';
+import * as own from '../../../services/task-tracker/index.ts';
+import { serveWorker } from '../frame/worker.ts';
+import { Queues } from './queues.ts';
+import { type LtsSettings, nodeGroupOf } from './settings.ts';
 
 serveWorker(
   async (

@@ -1,5 +1,5 @@
-import { serveProducer } from '../frame/producer.js';
-import { type BullmqPayload, type BullmqSettings, libraryFor, queueName } from './bullmq-settings.js';
+import { serveProducer } from '../frame/producer.ts';
+import { type BullmqPayload, type BullmqSettings, libraryFor, queueName } from './bullmq-settings.ts';
 
 serveProducer(async ({ server }: BullmqSettings, { application }, received) => {
   const { Queue, QueueEvents } = libraryFor(server);

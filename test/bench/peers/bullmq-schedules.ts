@@ -1,9 +1,9 @@
 import { Queue, Worker } from 'bullmq';
-import { serve } from '../frame/child.js';
-import { machineNow } from '../frame/machine-clock.js';
-import { StartRecord } from '../frame/start-record.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { type BullmqSettings, queueName } from './bullmq-settings.js';
+import { serve } from '../frame/child.ts';
+import { machineNow } from '../frame/machine-clock.ts';
+import { StartRecord } from '../frame/start-record.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { type BullmqSettings, queueName } from './bullmq-settings.ts';
 
 const everyMs = 60_000;
 const callsInFlight = 64;

@@ -1,6 +1,6 @@
 import type { Job } from 'bullmq';
-import { serveWorker } from '../frame/worker.js';
-import { type BullmqPayload, type BullmqSettings, libraryFor, queueName } from './bullmq-settings.js';
+import { serveWorker } from '../frame/worker.ts';
+import { type BullmqPayload, type BullmqSettings, libraryFor, queueName } from './bullmq-settings.ts';
 
 serveWorker(async ({ server, concurrency }: BullmqSettings, { workers: shape }, task) => {
   const { Worker } = libraryFor(server);

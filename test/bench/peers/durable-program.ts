@@ -1,6 +1,6 @@
 /* One application with durable steps: on DBOS for the URL of a PostgreSQL, else on the tracker at the given address. */
 import { randomBytes, randomUUID } from 'node:crypto';
-import { importExtraPeer } from './extra-peers.js';
+import { importExtraPeer } from './extra-peers.ts';
 
 export interface Load {
   runs: number;
@@ -39,8 +39,8 @@ async function onDbos(url: string): Promise<Run> {
 }
 
 async function onTracker(address: string): Promise<Run> {
-  const { durable, TaskTracker } = await import('../../../services/task-tracker/index.js');
-  const { JobClient } = await import('../../../services/job-client/index.js');
+  const { durable, TaskTracker } = await import('../../../services/task-tracker/index.ts');
+  const { JobClient } = await import('../../../services/job-client/index.ts');
   const runners = durable(({ job, step }) => body(job.json() as Load, step));
   await new TaskTracker({ trackers: [address], nodeGroup: 'bench', runners, workThreads: 200, dataDir: false }).start();
   const client = new JobClient({ trackers: [address] });

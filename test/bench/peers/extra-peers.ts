@@ -3,8 +3,8 @@ import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { packageRoot } from '../../../shared/package-root.js';
-import { systemPart } from '../../kit/system-parts.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { systemPart } from '../../kit/system-parts.ts';
 
 const packages = ['pg-boss@12.45.0', '@dbos-inc/dbos-sdk@5.3.0'];
 const pythonDbos = 'dbos==3.9.0';

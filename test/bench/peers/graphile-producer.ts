@@ -1,7 +1,7 @@
 import { Logger, makeWorkerUtils } from 'graphile-worker';
 import pg from 'pg';
-import { serveProducer } from '../frame/producer.js';
-import { type GraphilePayload, type GraphileSettings, rethrow, taskName } from './graphile-settings.js';
+import { serveProducer } from '../frame/producer.ts';
+import { type GraphilePayload, type GraphileSettings, rethrow, taskName } from './graphile-settings.ts';
 
 serveProducer(async (settings: GraphileSettings, { keys }) => {
   const pgPool = new pg.Pool({ connectionString: settings.url, max: settings.maxPoolSize });

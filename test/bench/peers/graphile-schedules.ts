@@ -1,10 +1,10 @@
 import { Logger, parseCronItems, run, type Runner } from 'graphile-worker';
 import pg from 'pg';
-import { serve } from '../frame/child.js';
-import { machineNow } from '../frame/machine-clock.js';
-import { StartRecord } from '../frame/start-record.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { type GraphileSettings, rethrow, taskName } from './graphile-settings.js';
+import { serve } from '../frame/child.ts';
+import { machineNow } from '../frame/machine-clock.ts';
+import { StartRecord } from '../frame/start-record.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { type GraphileSettings, rethrow, taskName } from './graphile-settings.ts';
 
 const record = new StartRecord();
 let settings: GraphileSettings | undefined;

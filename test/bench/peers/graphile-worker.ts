@@ -1,8 +1,8 @@
 import { Logger, run, type Runner, type RunnerOptions } from 'graphile-worker';
 import pg from 'pg';
-import { systemClock } from '../../../shared/time/clock.js';
-import { serveWorker } from '../frame/worker.js';
-import { type GraphilePayload, type GraphileSettings, rethrow, taskName } from './graphile-settings.js';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { serveWorker } from '../frame/worker.ts';
+import { type GraphilePayload, type GraphileSettings, rethrow, taskName } from './graphile-settings.ts';
 
 /** Connections of a process for fetching and completing jobs, if there are several processes. */
 const sharedConnections = 10;

@@ -1,5 +1,5 @@
-import { serveProducer } from '../frame/producer.js';
-import { queueName, startBoss } from './pg-boss.js';
+import { serveProducer } from '../frame/producer.ts';
+import { queueName, startBoss } from './pg-boss.ts';
 
 serveProducer(async (url: string) => {
   const boss = await startBoss(url);

@@ -1,6 +1,6 @@
-import { systemClock } from '../../../shared/time/clock.js';
-import { serveWorker } from '../frame/worker.js';
-import { queueName, startBoss } from './pg-boss.js';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { serveWorker } from '../frame/worker.ts';
+import { queueName, startBoss } from './pg-boss.ts';
 
 const anyActive = "SELECT 1 FROM pgboss.job WHERE state = 'active' LIMIT 1";
 

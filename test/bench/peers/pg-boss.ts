@@ -1,5 +1,5 @@
-import type { BenchJob } from '../frame/producer.js';
-import { importExtraPeer } from './extra-peers.js';
+import type { BenchJob } from '../frame/producer.ts';
+import { importExtraPeer } from './extra-peers.ts';
 
 /** The methods of pg-boss that the benchmark uses. */
 export interface Boss {

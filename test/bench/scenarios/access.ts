@@ -1,15 +1,15 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { JobClient } from '../../../services/job-client/index.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { lts } from '../../kit/lts.js';
-import { lastingPort } from '../../kit/ports.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { storeParent } from '../frame/disk.js';
-import { startBacking } from '../ours/servers.js';
-import type { Options } from '../options.js';
-import { type Report, table } from '../report.js';
-import { whole } from './numbers.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { lts } from '../../kit/lts.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { storeParent } from '../frame/disk.ts';
+import { startBacking } from '../ours/servers.ts';
+import type { Options } from '../options.ts';
+import { type Report, table } from '../report.ts';
+import { whole } from './numbers.ts';
 
 /** Callers that each wait for the end of their job before they submit the next one. */
 const callers = 20;

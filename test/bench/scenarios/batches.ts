@@ -1,8 +1,8 @@
-import { median } from '../frame/statistics.js';
-import type { Options } from '../options.js';
-import { type Report, table } from '../report.js';
-import { ratio, whole } from './numbers.js';
-import { onStage } from './subtasks.js';
+import { median } from '../frame/statistics.ts';
+import type { Options } from '../options.ts';
+import { type Report, table } from '../report.ts';
+import { ratio, whole } from './numbers.ts';
+import { onStage } from './subtasks.ts';
 
 /** Compares the times of plain parts and parts of a job type for the same names, up to the last result, in turns. */
 export function batches(options: Options): Promise<Report> {

@@ -1,14 +1,14 @@
 import pg from 'pg';
-import type { Contender, Work } from '../contender.js';
-import { lts } from '../contenders/lts.js';
-import { storeParent } from '../frame/disk.js';
-import { processorMs } from '../frame/processor.js';
-import type { Options } from '../options.js';
-import type { Trackers } from '../ours/servers.js';
-import { type Report, table } from '../report.js';
-import { application } from './loads.js';
-import { whole } from './numbers.js';
-import { throughput } from './throughput.js';
+import type { Contender, Work } from '../contender.ts';
+import { lts } from '../contenders/lts.ts';
+import { storeParent } from '../frame/disk.ts';
+import { processorMs } from '../frame/processor.ts';
+import type { Options } from '../options.ts';
+import type { Trackers } from '../ours/servers.ts';
+import { type Report, table } from '../report.ts';
+import { application } from './loads.ts';
+import { whole } from './numbers.ts';
+import { throughput } from './throughput.ts';
 
 /** The costs of a job in the three places that more cores do not relieve. */
 interface Costs {

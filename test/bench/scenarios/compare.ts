@@ -1,21 +1,21 @@
-import { BadArguments } from '../../kit/read-arguments.js';
-import type { Contender } from '../contender.js';
-import { bullmq, bullmqOnPostgres } from '../contenders/bullmq.js';
+import { BadArguments } from '../../kit/read-arguments.ts';
+import type { Contender } from '../contender.ts';
+import { bullmq, bullmqOnPostgres } from '../contenders/bullmq.ts';
 import {
   defaultGraphile,
   documentedGraphile,
   largeQueueGraphile,
   namedQueuesGraphile,
   separateGraphile,
-} from '../contenders/graphile.js';
-import { lts } from '../contenders/lts.js';
-import { pgBoss } from '../contenders/pg-boss.js';
-import { measureFdatasync, storeParent } from '../frame/disk.js';
-import type { Options } from '../options.js';
-import { type Report, roundMs, table } from '../report.js';
-import { decimals, whole } from './numbers.js';
-import { alternate, type Standing } from './rounds.js';
-import type { Scenario } from './scenario.js';
+} from '../contenders/graphile.ts';
+import { lts } from '../contenders/lts.ts';
+import { pgBoss } from '../contenders/pg-boss.ts';
+import { measureFdatasync, storeParent } from '../frame/disk.ts';
+import type { Options } from '../options.ts';
+import { type Report, roundMs, table } from '../report.ts';
+import { decimals, whole } from './numbers.ts';
+import { alternate, type Standing } from './rounds.ts';
+import type { Scenario } from './scenario.ts';
 
 /** The same work through our own services and, with --peers, through other job systems, turn by turn. */
 export async function compare(scenario: Scenario, options: Options): Promise<Report> {

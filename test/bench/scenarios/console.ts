@@ -1,17 +1,17 @@
 import type { Browser } from 'playwright-core';
-import { startBrowser } from '../../harness/console/browser.js';
-import { type LiveCost, livePages } from '../console/live-pages.js';
-import { writeNumbers } from '../console/numbers-of-days.js';
-import { type PageTime, pageTimes, slowestListMs, textStepMs } from '../console/page-times.js';
-import { startConsole } from '../console/start-console.js';
-import { costOfCounting, costOfPages, meanRatio, openPagesCount } from '../console/tracker-cost.js';
-import { storeParent } from '../frame/disk.js';
-import { median } from '../frame/statistics.js';
-import { grownPostgres, grownSqlite, indexAll } from '../growth/history.js';
-import type { Options } from '../options.js';
-import { startTrackers, type StorePlace } from '../ours/servers.js';
-import { type Report, table } from '../report.js';
-import { decimals, whole } from './numbers.js';
+import { startBrowser } from '../../harness/console/browser.ts';
+import { type LiveCost, livePages } from '../console/live-pages.ts';
+import { writeNumbers } from '../console/numbers-of-days.ts';
+import { type PageTime, pageTimes, slowestListMs, textStepMs } from '../console/page-times.ts';
+import { startConsole } from '../console/start-console.ts';
+import { costOfCounting, costOfPages, meanRatio, openPagesCount } from '../console/tracker-cost.ts';
+import { storeParent } from '../frame/disk.ts';
+import { median } from '../frame/statistics.ts';
+import { grownPostgres, grownSqlite, indexAll } from '../growth/history.ts';
+import type { Options } from '../options.ts';
+import { startTrackers, type StorePlace } from '../ours/servers.ts';
+import { type Report, table } from '../report.ts';
+import { decimals, whole } from './numbers.ts';
 
 /** One of this many runs has failed. */
 const failedOneOf = 100;

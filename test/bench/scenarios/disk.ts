@@ -2,15 +2,15 @@ import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import Database from 'better-sqlite3';
 import pg from 'pg';
-import { JobClient } from '../../../services/job-client/index.js';
-import { TaskTracker } from '../../../services/task-tracker/index.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { storeParent } from '../frame/disk.js';
-import type { Options } from '../options.js';
-import { Queues } from '../ours/queues.js';
-import { startTrackers, type Trackers } from '../ours/servers.js';
-import { type Report, table } from '../report.js';
-import { decimals, whole } from './numbers.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { TaskTracker } from '../../../services/task-tracker/index.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { storeParent } from '../frame/disk.ts';
+import type { Options } from '../options.ts';
+import { Queues } from '../ours/queues.ts';
+import { startTrackers, type Trackers } from '../ours/servers.ts';
+import { type Report, table } from '../report.ts';
+import { decimals, whole } from './numbers.ts';
 
 interface Shape {
   name: string;

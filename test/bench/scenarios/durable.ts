@@ -4,18 +4,18 @@ import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { packageRoot } from '../../../shared/package-root.js';
-import { lastingPort } from '../../kit/ports.js';
-import { startPostgres } from '../../kit/postgres.js';
-import { runSql } from '../../kit/replica-pair.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { systemPart } from '../../kit/system-parts.js';
-import { median } from '../frame/statistics.js';
-import type { Options } from '../options.js';
-import type { Load } from '../peers/durable-program.js';
-import { installExtraPeers, installPythonDbos } from '../peers/extra-peers.js';
-import { type Report, table } from '../report.js';
-import { ratioRange, whole } from './numbers.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { startPostgres } from '../../kit/postgres.ts';
+import { runSql } from '../../kit/replica-pair.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { systemPart } from '../../kit/system-parts.ts';
+import { median } from '../frame/statistics.ts';
+import type { Options } from '../options.ts';
+import type { Load } from '../peers/durable-program.ts';
+import { installExtraPeers, installPythonDbos } from '../peers/extra-peers.ts';
+import { type Report, table } from '../report.ts';
+import { ratioRange, whole } from './numbers.ts';
 
 const loads: Load[] = [
   { runs: 200, steps: 10, bytes: 50 },

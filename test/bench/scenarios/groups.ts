@@ -1,14 +1,14 @@
-import { Child } from '../frame/child.js';
-import { storeParent } from '../frame/disk.js';
-import { median } from '../frame/statistics.js';
-import type { SubmitOrder } from '../frame/producer.js';
-import type { Options } from '../options.js';
-import type { BusyOrder, BusyRecord } from '../ours/busy-workers.js';
-import { startTrackers } from '../ours/servers.js';
-import type { LtsSettings } from '../ours/settings.js';
-import { type Report, roundMs, table } from '../report.js';
-import { keys } from './keys.js';
-import { decimals, ratio, whole } from './numbers.js';
+import { Child } from '../frame/child.ts';
+import { storeParent } from '../frame/disk.ts';
+import { median } from '../frame/statistics.ts';
+import type { SubmitOrder } from '../frame/producer.ts';
+import type { Options } from '../options.ts';
+import type { BusyOrder, BusyRecord } from '../ours/busy-workers.ts';
+import { startTrackers } from '../ours/servers.ts';
+import type { LtsSettings } from '../ours/settings.ts';
+import { type Report, roundMs, table } from '../report.ts';
+import { keys } from './keys.ts';
+import { decimals, ratio, whole } from './numbers.ts';
 
 /** Number of slots over all groups, the same with many groups and with one. */
 const slots = 2_000;

@@ -1,19 +1,19 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { QueueStore } from '../../../services/job-tracker/store/queue-store.js';
-import type { Transition } from '../../../services/job-tracker/store/transitions.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { admit, alter, enroll, finish, OpenStore } from '../../conformance/store/fixture.js';
-import { startPostgres } from '../../kit/postgres.js';
-import { storeParent } from '../frame/disk.js';
-import { median } from '../frame/statistics.js';
-import { backlogCosts, type BacklogCosts } from '../growth/backlog.js';
-import { combinedQueries } from '../growth/combined-queries.js';
-import { grownPostgres, grownSqlite, indexAll } from '../growth/history.js';
-import { queries } from '../growth/queries.js';
-import type { Options } from '../options.js';
-import { type Report, table } from '../report.js';
-import { decimals, ratio, whole } from './numbers.js';
+import type { QueueStore } from '../../../services/job-tracker/store/queue-store.ts';
+import type { Transition } from '../../../services/job-tracker/store/transitions.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { admit, alter, enroll, finish, OpenStore } from '../../conformance/store/fixture.ts';
+import { startPostgres } from '../../kit/postgres.ts';
+import { storeParent } from '../frame/disk.ts';
+import { median } from '../frame/statistics.ts';
+import { backlogCosts, type BacklogCosts } from '../growth/backlog.ts';
+import { combinedQueries } from '../growth/combined-queries.ts';
+import { grownPostgres, grownSqlite, indexAll } from '../growth/history.ts';
+import { queries } from '../growth/queries.ts';
+import type { Options } from '../options.ts';
+import { type Report, table } from '../report.ts';
+import { decimals, ratio, whole } from './numbers.ts';
 
 /** Number of measurements of each operation and size. */
 const times = 15;

@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
-import { packageRoot } from '../../../shared/package-root.js';
-import { median } from '../frame/statistics.js';
-import type { Options } from '../options.js';
-import { type Report, roundMs, table } from '../report.js';
-import { ratio, whole } from './numbers.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { median } from '../frame/statistics.ts';
+import type { Options } from '../options.ts';
+import { type Report, roundMs, table } from '../report.ts';
+import { ratio, whole } from './numbers.ts';
 
 const modules = ['light-task-scheduler/client', 'light-task-scheduler/worker', 'bullmq', 'graphile-worker'];
 

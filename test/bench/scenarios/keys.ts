@@ -1,13 +1,13 @@
-import type { Contender, Measurement, Work } from '../contender.js';
-import { lts } from '../contenders/lts.js';
-import { storeParent } from '../frame/disk.js';
-import { watchRss } from '../frame/memory.js';
-import { median } from '../frame/statistics.js';
-import type { Options } from '../options.js';
-import { ParkedKeys } from '../ours/parked-keys.js';
-import type { Trackers } from '../ours/servers.js';
-import { type Report, roundMs, table } from '../report.js';
-import { ratio, ratioRange, whole } from './numbers.js';
+import type { Contender, Measurement, Work } from '../contender.ts';
+import { lts } from '../contenders/lts.ts';
+import { storeParent } from '../frame/disk.ts';
+import { watchRss } from '../frame/memory.ts';
+import { median } from '../frame/statistics.ts';
+import type { Options } from '../options.ts';
+import { ParkedKeys } from '../ours/parked-keys.ts';
+import type { Trackers } from '../ours/servers.ts';
+import { type Report, roundMs, table } from '../report.ts';
+import { ratio, ratioRange, whole } from './numbers.ts';
 
 const measuredKeys = 1_000;
 const keyMaxRunning = 4;

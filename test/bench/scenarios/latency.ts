@@ -1,7 +1,7 @@
-import { idleWarmUp } from '../frame/measure.js';
-import type { Scenario } from './scenario.js';
-import { decimals, whole } from './numbers.js';
-import { ratioOf } from './rounds.js';
+import { idleWarmUp } from '../frame/measure.ts';
+import type { Scenario } from './scenario.ts';
+import { decimals, whole } from './numbers.ts';
+import { ratioOf } from './rounds.ts';
 
 /**
  * Measures how long an idle system takes from the submit call to the start of the runner. Each job is submitted a short

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { latenessOf } from './lateness.js';
+import { latenessOf } from './lateness.ts';
 
 test('every expected time is met once or reported as lost, and every further run is reported', () => {
   const runs: [job: number, scheduledAt: number, startedAt: number][] = [

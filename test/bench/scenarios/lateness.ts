@@ -1,5 +1,5 @@
-import type { Starts } from '../frame/start-record.js';
-import { percentile } from '../frame/statistics.js';
+import type { Starts } from '../frame/start-record.ts';
+import { percentile } from '../frame/statistics.ts';
 
 /** Compares the starts of runs with their expected times. Lateness is in milliseconds. */
 export interface Lateness {

@@ -1,7 +1,7 @@
 /** Loads that are less friendly than jobs in bulk. */
-import { decimals, whole } from './numbers.js';
-import { ratioOf } from './rounds.js';
-import type { Scenario } from './scenario.js';
+import { decimals, whole } from './numbers.ts';
+import { ratioOf } from './rounds.ts';
+import type { Scenario } from './scenario.ts';
 
 const table: Omit<Scenario, 'work'> = {
   headings: [

@@ -1,4 +1,4 @@
-import { median } from '../frame/statistics.js';
+import { median } from '../frame/statistics.ts';
 
 export const whole = (value: number): string => Math.round(value).toLocaleString('en-US');
 export const decimals = (value: number): string =>

@@ -2,17 +2,17 @@ import { execFile } from 'node:child_process';
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { packageRoot } from '../../../shared/package-root.js';
-import { eventually } from '../../kit/eventually.js';
-import { OwnServer, serverFolder } from '../../kit/own-server.js';
-import { startRedis } from '../../kit/redis.js';
-import { systemPart } from '../../kit/system-parts.js';
-import { storeParent } from '../frame/disk.js';
-import { median } from '../frame/statistics.js';
-import type { Options } from '../options.js';
-import { startPollServers } from '../ours/poll-servers.js';
-import { type Report, table } from '../report.js';
-import { ratioRange, whole } from './numbers.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { OwnServer, serverFolder } from '../../kit/own-server.ts';
+import { startRedis } from '../../kit/redis.ts';
+import { systemPart } from '../../kit/system-parts.ts';
+import { storeParent } from '../frame/disk.ts';
+import { median } from '../frame/statistics.ts';
+import type { Options } from '../options.ts';
+import { startPollServers } from '../ours/poll-servers.ts';
+import { type Report, table } from '../report.ts';
+import { ratioRange, whole } from './numbers.ts';
 
 const processes = 8;
 /** Length of a line that python/effect.py writes. */

@@ -1,13 +1,13 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import pg from 'pg';
-import { systemClock } from '../../../shared/time/clock.js';
-import { median } from '../frame/statistics.js';
-import type { Options } from '../options.js';
-import { FullLoad, waitsOneOf } from '../ours/full-load.js';
-import type { Trackers } from '../ours/servers.js';
-import { type Report, table } from '../report.js';
-import { decimals, ratio, whole } from './numbers.js';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { median } from '../frame/statistics.ts';
+import type { Options } from '../options.ts';
+import { FullLoad, waitsOneOf } from '../ours/full-load.ts';
+import type { Trackers } from '../ours/servers.ts';
+import { type Report, table } from '../report.ts';
+import { decimals, ratio, whole } from './numbers.ts';
 
 /** Time until deletions with the short retention are steady. */
 const settleMs = 150_000;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { Contender, Measurement, Work } from '../contender.js';
-import { alternate, ratioOf } from './rounds.js';
+import type { Contender, Measurement, Work } from '../contender.ts';
+import { alternate, ratioOf } from './rounds.ts';
 
 const work: Work = { scenario: 'throughput', jobs: 1, warmUp: 0, batch: 1, inFlight: 1, payload: 0 };
 const measurement = (jobsPerSecond: number, lost = 0): Measurement => ({

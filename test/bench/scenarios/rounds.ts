@@ -1,6 +1,6 @@
-import type { Contender, Measurement, Percentiles, Work } from '../contender.js';
-import { median } from '../frame/statistics.js';
-import { ratioRange } from './numbers.js';
+import type { Contender, Measurement, Percentiles, Work } from '../contender.ts';
+import { median } from '../frame/statistics.ts';
+import { ratioRange } from './numbers.ts';
 
 /** Results of one contender over all rounds: medians of the figures, sums of the faults. */
 export interface Standing {

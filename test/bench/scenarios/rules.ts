@@ -1,10 +1,10 @@
-import { systemClock } from '../../../shared/time/clock.js';
-import { storeParent } from '../frame/disk.js';
-import type { Options } from '../options.js';
-import { addAlertRules } from '../ours/alert-rules.js';
-import { startTrackers, type Trackers } from '../ours/servers.js';
-import { type Report, table } from '../report.js';
-import { decimals } from './numbers.js';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { storeParent } from '../frame/disk.ts';
+import type { Options } from '../options.ts';
+import { addAlertRules } from '../ours/alert-rules.ts';
+import { startTrackers, type Trackers } from '../ours/servers.ts';
+import { type Report, table } from '../report.ts';
+import { decimals } from './numbers.ts';
 
 const ruleCount = 1_000;
 /** Time in which the trackers finish their start and their first look at the rules. */

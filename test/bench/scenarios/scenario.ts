@@ -1,6 +1,6 @@
-import type { Contender, Work } from '../contender.js';
-import type { Options } from '../options.js';
-import type { Standing } from './rounds.js';
+import type { Contender, Work } from '../contender.ts';
+import type { Options } from '../options.ts';
+import type { Standing } from './rounds.ts';
 
 /** One kind of measurement. */
 export interface Scenario {

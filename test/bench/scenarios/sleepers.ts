@@ -1,17 +1,17 @@
-import { JobClient, type NewJob } from '../../../services/job-client/index.js';
-import type { Queue__Output } from '../../../shared/grpc/generated/lts/v1/Queue.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { Admin } from '../../harness/cluster/admin.js';
-import { eventually } from '../../kit/eventually.js';
-import type { OwnServer } from '../../kit/own-server.js';
-import { storeParent } from '../frame/disk.js';
-import { watchRss } from '../frame/memory.js';
-import { processorMs } from '../frame/processor.js';
-import type { Options } from '../options.js';
-import { startTrackers, type Trackers } from '../ours/servers.js';
-import { startStepWorker } from '../ours/step-worker.js';
-import { type Report, roundMs, table } from '../report.js';
-import { decimals, whole } from './numbers.js';
+import { JobClient, type NewJob } from '../../../services/job-client/index.ts';
+import type { Queue__Output } from '../../../shared/grpc/generated/lts/v1/Queue.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { Admin } from '../../harness/cluster/admin.ts';
+import { eventually } from '../../kit/eventually.ts';
+import type { OwnServer } from '../../kit/own-server.ts';
+import { storeParent } from '../frame/disk.ts';
+import { watchRss } from '../frame/memory.ts';
+import { processorMs } from '../frame/processor.ts';
+import type { Options } from '../options.ts';
+import { startTrackers, type Trackers } from '../ours/servers.ts';
+import { startStepWorker } from '../ours/step-worker.ts';
+import { type Report, roundMs, table } from '../report.ts';
+import { decimals, whole } from './numbers.ts';
 
 const group = 'sleepers';
 /** There is one workflow for this number of sleepers. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { Contender, Work } from '../contender.js';
-import { readOptions } from '../options.js';
-import { throughput } from './throughput.js';
+import type { Contender, Work } from '../contender.ts';
+import { readOptions } from '../options.ts';
+import { throughput } from './throughput.ts';
 
 const nothing = (): Promise<never> => Promise.reject(new Error('it is not to be started'));
 const contender: Contender = { name: 'a', fastestInFlight: 7, start: nothing, run: nothing, stop: nothing };

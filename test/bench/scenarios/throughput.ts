@@ -1,6 +1,6 @@
-import type { Scenario } from './scenario.js';
-import { decimals, whole } from './numbers.js';
-import { ratioOf } from './rounds.js';
+import type { Scenario } from './scenario.ts';
+import { decimals, whole } from './numbers.ts';
+import { ratioOf } from './rounds.ts';
 
 /**
  * Measures how many jobs a second are submitted, acked, run and durably ended. The time is from the first submit call

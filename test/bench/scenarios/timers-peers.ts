@@ -1,13 +1,13 @@
-import { systemClock } from '../../../shared/time/clock.js';
-import { startPostgres } from '../../kit/postgres.js';
-import { startRedis } from '../../kit/redis.js';
-import { Child } from '../frame/child.js';
-import { storeParent } from '../frame/disk.js';
-import type { Starts } from '../frame/start-record.js';
-import { percentilesOf } from '../frame/statistics.js';
-import type { BullmqSettings } from '../peers/bullmq-settings.js';
-import { documentedSettings, type GraphileSettings } from '../peers/graphile-settings.js';
-import { roundMs } from '../report.js';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { startPostgres } from '../../kit/postgres.ts';
+import { startRedis } from '../../kit/redis.ts';
+import { Child } from '../frame/child.ts';
+import { storeParent } from '../frame/disk.ts';
+import type { Starts } from '../frame/start-record.ts';
+import { percentilesOf } from '../frame/statistics.ts';
+import type { BullmqSettings } from '../peers/bullmq-settings.ts';
+import { documentedSettings, type GraphileSettings } from '../peers/graphile-settings.ts';
+import { roundMs } from '../report.ts';
 
 const minuteMs = 60_000;
 /** Number of schedules that the other systems can load in a reasonable time. */

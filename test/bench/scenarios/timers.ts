@@ -1,14 +1,14 @@
-import { systemClock } from '../../../shared/time/clock.js';
-import { watchRss } from '../frame/memory.js';
-import type { Starts } from '../frame/start-record.js';
-import type { Options } from '../options.js';
-import type { EditOrder } from '../ours/timed-producer.js';
-import { minutelyTimes, type TimedJobs } from '../ours/timed-jobs.js';
-import { TimedStage } from '../ours/timed-stage.js';
-import { type Report, roundMs, table } from '../report.js';
-import { type Lateness, latenessOf } from './lateness.js';
-import { decimals, whole } from './numbers.js';
-import { timersOfPeers } from './timers-peers.js';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { watchRss } from '../frame/memory.ts';
+import type { Starts } from '../frame/start-record.ts';
+import type { Options } from '../options.ts';
+import type { EditOrder } from '../ours/timed-producer.ts';
+import { minutelyTimes, type TimedJobs } from '../ours/timed-jobs.ts';
+import { TimedStage } from '../ours/timed-stage.ts';
+import { type Report, roundMs, table } from '../report.ts';
+import { type Lateness, latenessOf } from './lateness.ts';
+import { decimals, whole } from './numbers.ts';
+import { timersOfPeers } from './timers-peers.ts';
 
 const maxFiresPerSecond = 1_000;
 const maxBurst = 20_000;

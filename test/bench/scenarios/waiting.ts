@@ -1,10 +1,10 @@
-import { systemClock } from '../../../shared/time/clock.js';
-import { watchRss } from '../frame/memory.js';
-import type { Options } from '../options.js';
-import type { TimedJobs } from '../ours/timed-jobs.js';
-import { TimedStage } from '../ours/timed-stage.js';
-import { type Report, roundMs, table } from '../report.js';
-import { decimals, ratio, whole } from './numbers.js';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { watchRss } from '../frame/memory.ts';
+import type { Options } from '../options.ts';
+import type { TimedJobs } from '../ours/timed-jobs.ts';
+import { TimedStage } from '../ours/timed-stage.ts';
+import { type Report, roundMs, table } from '../report.ts';
+import { decimals, ratio, whole } from './numbers.ts';
 
 /** Part of the jobs that measure the rate, on the empty store and on the full one. */
 const probeShare = 0.1;

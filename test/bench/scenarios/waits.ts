@@ -1,17 +1,17 @@
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { packageRoot } from '../../../shared/package-root.js';
-import type { Library } from '../../harness/libraries/conformance/case.js';
-import { Server } from '../../harness/libraries/conformance/server.js';
-import { Stage } from '../../harness/libraries/conformance/stage.js';
-import { compileJava, javaWith } from '../../harness/libraries/jars.js';
-import { go } from '../../kit/go.js';
-import { systemPart } from '../../kit/system-parts.js';
-import { median } from '../frame/statistics.js';
-import type { Options } from '../options.js';
-import { type Report, table } from '../report.js';
-import { ratioRange } from './numbers.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import type { Library } from '../../harness/libraries/conformance/case.ts';
+import { Server } from '../../harness/libraries/conformance/server.ts';
+import { Stage } from '../../harness/libraries/conformance/stage.ts';
+import { compileJava, javaWith } from '../../harness/libraries/jars.ts';
+import { go } from '../../kit/go.ts';
+import { systemPart } from '../../kit/system-parts.ts';
+import { median } from '../frame/statistics.ts';
+import type { Options } from '../options.ts';
+import { type Report, table } from '../report.ts';
+import { ratioRange } from './numbers.ts';
 
 const conformance = join(packageRoot, 'test/harness/libraries/conformance');
 /** Submits that are not counted, and those that are. One is made every 100 ms. */

@@ -1,7 +1,7 @@
-import type { Options } from '../options.js';
-import type { Report } from '../report.js';
-import { compare } from './compare.js';
-import { workersOf } from './loads.js';
+import type { Options } from '../options.ts';
+import type { Report } from '../report.ts';
+import { compare } from './compare.ts';
+import { workersOf } from './loads.ts';
 
 /** Measures 1,000 slots in two shapes, each the same for all systems: 500 workers of two slots, and two workers of 500. */
 export async function workers(options: Options): Promise<Report> {

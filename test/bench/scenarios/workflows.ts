@@ -1,15 +1,15 @@
-import { JobClient } from '../../../services/job-client/index.js';
-import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { storeParent } from '../frame/disk.js';
-import { machineNow } from '../frame/machine-clock.js';
-import { percentile } from '../frame/statistics.js';
-import type { Options } from '../options.js';
-import type { StepTimes } from '../ours/step-runners.js';
-import { startStepWorker } from '../ours/step-worker.js';
-import { startTrackers } from '../ours/servers.js';
-import { type Report, table } from '../report.js';
-import { decimals, ratio } from './numbers.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { storeParent } from '../frame/disk.ts';
+import { machineNow } from '../frame/machine-clock.ts';
+import { percentile } from '../frame/statistics.ts';
+import type { Options } from '../options.ts';
+import type { StepTimes } from '../ours/step-runners.ts';
+import { startStepWorker } from '../ours/step-worker.ts';
+import { startTrackers } from '../ours/servers.ts';
+import { type Report, table } from '../report.ts';
+import { decimals, ratio } from './numbers.ts';
 
 const steps = 20;
 const group = 'workflows';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { judgeKey, type KeyedRun } from '../keys.js';
+import { judgeKey, type KeyedRun } from '../keys.ts';
 
 const hourMs = 3_600_000;
 const firstMs = 1_800_000_000_000;

@@ -1,8 +1,8 @@
 // Needs Linux: it finds callers in /proc.
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { eventually } from '../../kit/eventually.js';
-import { Link, type LinkFault } from '../link.js';
+import { eventually } from '../../kit/eventually.ts';
+import { Link, type LinkFault } from '../link.ts';
 
 /** One end of a connection, and the data it has received. */
 class End {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { crashingWorker, type Fault, planFaults, type Targets } from '../plan.js';
+import { crashingWorker, type Fault, planFaults, type Targets } from '../plan.ts';
 
 const targets: Targets = {
   trackers: ['a', 'b', 'c'],

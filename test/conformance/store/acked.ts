@@ -1,9 +1,9 @@
 import Database from 'better-sqlite3';
-import type { QueueStore } from '../../../services/job-tracker/store/queue-store.js';
-import type { InstanceRow } from '../../../services/job-tracker/store/status-store.js';
-import { allPartitions, OpenStore } from './fixture.js';
-import type { StoreProcess } from './process.js';
-import type { SqliteFixture } from './sqlite/fixture.js';
+import type { QueueStore } from '../../../services/job-tracker/store/queue-store.ts';
+import type { InstanceRow } from '../../../services/job-tracker/store/status-store.ts';
+import { allPartitions, OpenStore } from './fixture.ts';
+import type { StoreProcess } from './process.ts';
+import type { SqliteFixture } from './sqlite/fixture.ts';
 
 async function allInstances(store: QueueStore): Promise<InstanceRow[]> {
   const all: InstanceRow[] = [];

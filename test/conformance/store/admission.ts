@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { newId } from '../../../shared/ids.js';
-import { admit, enroll, finish, OpenStore, promote, retry, start, t0, worker, type StoreFixture } from './fixture.js';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
+import { newId } from '../../../shared/ids.ts';
+import { admit, enroll, finish, OpenStore, promote, retry, start, t0, worker, type StoreFixture } from './fixture.ts';
 
 /** Step 1: the admission of jobs. */
 export function admission(fixture: () => StoreFixture): void {

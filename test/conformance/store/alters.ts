@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { newId } from '../../../shared/ids.js';
-import type { FireRun } from '../../../services/job-tracker/store/schedule-store.js';
-import type { Finish } from '../../../services/job-tracker/store/transitions.js';
-import { runKey } from '../../../services/job-tracker/store/task-key.js';
+import { newId } from '../../../shared/ids.ts';
+import type { FireRun } from '../../../services/job-tracker/store/schedule-store.ts';
+import type { Finish } from '../../../services/job-tracker/store/transitions.ts';
+import { runKey } from '../../../services/job-tracker/store/task-key.ts';
 import {
   admit,
   allPartitions,
@@ -20,7 +20,7 @@ import {
   t0,
   worker,
   type StoreFixture,
-} from './fixture.js';
+} from './fixture.ts';
 
 /** Schedules that are suspended, resumed, deleted and cancelled, and the effects on their runs. */
 export function alters(fixture: () => StoreFixture): void {

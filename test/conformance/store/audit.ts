@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { AuditFilter, AuditRow } from '../../../services/job-tracker/store/audit-store.js';
-import { OpenStore, type StoreFixture, t0 } from './fixture.js';
+import type { AuditFilter, AuditRow } from '../../../services/job-tracker/store/audit-store.ts';
+import { OpenStore, type StoreFixture, t0 } from './fixture.ts';
 
 const filter = (change: Partial<AuditFilter> = {}): AuditFilter => ({
   ...{ caller: '', method: '', nodeGroup: '', target: '', from: 0, until: 0, before: undefined, limit: 100 },

@@ -3,8 +3,8 @@ import { chmodSync, chownSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Postgres, serverUser, startPostgres } from '../../kit/postgres.js';
-import { ServiceProcess } from '../../kit/service-process.js';
+import { type Postgres, serverUser, startPostgres } from '../../kit/postgres.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
 
 describe('lts store backup over TLS', () => {
   const folder = mkdtempSync(join(tmpdir(), 'lts-tls-test-'));

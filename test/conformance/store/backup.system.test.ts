@@ -3,12 +3,12 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
-import { type Ended, lts } from '../../kit/lts.js';
-import { pathWithPostgres } from '../../kit/postgres.js';
-import { schemaOf } from './postgres/schema.js';
-import { OpenStore } from './fixture.js';
-import { type PostgresFixture, SharedPostgres } from './postgres/fixture.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { type Ended, lts } from '../../kit/lts.ts';
+import { pathWithPostgres } from '../../kit/postgres.ts';
+import { schemaOf } from './postgres/schema.ts';
+import { OpenStore } from './fixture.ts';
+import { type PostgresFixture, SharedPostgres } from './postgres/fixture.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lts-backup-test-'));
 const shared = new SharedPostgres();

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Admit, Outcome, Transition } from '../../../services/job-tracker/store/transitions.js';
+import type { Admit, Outcome, Transition } from '../../../services/job-tracker/store/transitions.ts';
 import {
   admit,
   allPartitions,
@@ -12,7 +12,7 @@ import {
   type StoreFixture,
   t0,
   worker,
-} from './fixture.js';
+} from './fixture.ts';
 
 /** More transitions than a store applies with one statement. */
 const count = 80;

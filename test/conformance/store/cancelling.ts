@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { newId } from '../../../shared/ids.js';
+import { newId } from '../../../shared/ids.ts';
 import {
   admit,
   allPartitions,
@@ -11,7 +11,7 @@ import {
   start,
   t0,
   type StoreFixture,
-} from './fixture.js';
+} from './fixture.ts';
 
 /** Cancel by instance and by task. */
 export function cancelling(fixture: () => StoreFixture): void {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import type { CatalogRow } from '../../../services/job-tracker/store/catalog/catalog-store.js';
-import type { QueueStore } from '../../../services/job-tracker/store/queue-store.js';
-import { OpenStore, type StoreFixture, t0 } from './fixture.js';
+import type { CatalogRow } from '../../../services/job-tracker/store/catalog/catalog-store.ts';
+import type { QueueStore } from '../../../services/job-tracker/store/queue-store.ts';
+import { OpenStore, type StoreFixture, t0 } from './fixture.ts';
 
 const ops: CatalogRow = { kind: 'channel', name: 'ops', revision: 1, body: '{"text":"告警 \\u0000"}', changedAt: t0 };
 

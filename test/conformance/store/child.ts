@@ -1,10 +1,10 @@
 import { writeSync } from 'node:fs';
-import { newId } from '../../../shared/ids.js';
-import { CommitFailed } from '../../../services/job-tracker/store/commit-failed.js';
-import type { QueueStore } from '../../../services/job-tracker/store/queue-store.js';
-import { createPostgresStore } from '../../../services/job-tracker/store/postgres/postgres-store.js';
-import { createSqliteStore } from '../../../services/job-tracker/store/sqlite/sqlite-store.js';
-import { admit, finish, OpenStore, owner, start, t0 } from './fixture.js';
+import { newId } from '../../../shared/ids.ts';
+import { CommitFailed } from '../../../services/job-tracker/store/commit-failed.ts';
+import type { QueueStore } from '../../../services/job-tracker/store/queue-store.ts';
+import { createPostgresStore } from '../../../services/job-tracker/store/postgres/postgres-store.ts';
+import { createSqliteStore } from '../../../services/job-tracker/store/sqlite/sqlite-store.ts';
+import { admit, finish, OpenStore, owner, start, t0 } from './fixture.ts';
 
 /** Message of a looping child about an acked batch. */
 export interface Acked {

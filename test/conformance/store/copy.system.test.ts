@@ -1,18 +1,18 @@
 import { mkdtempSync, rmSync } from 'node:fs';
-import { chunk, message, saveJournal } from './journals.js';
+import { chunk, message, saveJournal } from './journals.ts';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import Database from 'better-sqlite3';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
-import { partitionOf } from '../../../shared/partition.js';
-import { ruleOf } from '../../../services/job-tracker/store/placement-rule.js';
-import type { QueueStore } from '../../../services/job-tracker/store/queue-store.js';
-import { copiedTables, notFilled, notRead } from '../../../services/job-tracker/store/copy/copied-tables.js';
-import { createSqliteStore } from '../../../services/job-tracker/store/sqlite/sqlite-store.js';
-import { eventually } from '../../kit/eventually.js';
-import { type Ended, lts as runLts } from '../../kit/lts.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { unpack } from '../../upgrade/fixtures.js';
+import { partitionOf } from '../../../shared/partition.ts';
+import { ruleOf } from '../../../services/job-tracker/store/placement-rule.ts';
+import type { QueueStore } from '../../../services/job-tracker/store/queue-store.ts';
+import { copiedTables, notFilled, notRead } from '../../../services/job-tracker/store/copy/copied-tables.ts';
+import { createSqliteStore } from '../../../services/job-tracker/store/sqlite/sqlite-store.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { type Ended, lts as runLts } from '../../kit/lts.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { unpack } from '../../upgrade/fixtures.ts';
 import {
   admit,
   alter,
@@ -28,8 +28,8 @@ import {
   retry,
   start,
   t0,
-} from './fixture.js';
-import { type PostgresFixture, SharedPostgres } from './postgres/fixture.js';
+} from './fixture.ts';
+import { type PostgresFixture, SharedPostgres } from './postgres/fixture.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'lts-copy-'));
 const postgres = new SharedPostgres();

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import { policyText } from '../../../services/job-tracker/store/common/policy-text.js';
-import { demandOf } from '../../../services/job-tracker/store/demand.js';
-import { ruleOf, type StoredRule } from '../../../services/job-tracker/store/placement-rule.js';
-import type { RunPolicy } from '../../../services/job-tracker/store/queue-rows.js';
-import { endOfOrder, keyOf, startOfOrder } from '../../../services/job-tracker/store/ready-key.js';
-import type { Admit } from '../../../services/job-tracker/store/transitions.js';
-import { newId } from '../../../shared/ids.js';
+import { policyText } from '../../../services/job-tracker/store/common/policy-text.ts';
+import { demandOf } from '../../../services/job-tracker/store/demand.ts';
+import { ruleOf, type StoredRule } from '../../../services/job-tracker/store/placement-rule.ts';
+import type { RunPolicy } from '../../../services/job-tracker/store/queue-rows.ts';
+import { endOfOrder, keyOf, startOfOrder } from '../../../services/job-tracker/store/ready-key.ts';
+import type { Admit } from '../../../services/job-tracker/store/transitions.ts';
+import { newId } from '../../../shared/ids.ts';
 import {
   admit,
   defaultPolicy,
@@ -18,8 +18,8 @@ import {
   start,
   t0,
   type StoreFixture,
-} from './fixture.js';
-import { saveJournal } from './journals.js';
+} from './fixture.ts';
+import { saveJournal } from './journals.ts';
 
 /** Searches for ready rows that some workers can run behind many rows that only others run. */
 export function demands(fixture: () => StoreFixture): void {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { admit, cancel, finish, OpenStore, retry, type StoreFixture, t0 } from './fixture.js';
+import { admit, cancel, finish, OpenStore, retry, type StoreFixture, t0 } from './fixture.ts';
 
 /** Tests that the stored cause counts, whatever the message says. */
 export function endCauses(fixture: () => StoreFixture): void {

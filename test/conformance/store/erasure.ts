@@ -1,11 +1,11 @@
 import { randomFillSync } from 'node:crypto';
 import { expect, it } from 'vitest';
-import { partKey } from '../../../services/job-tracker/store/task-key.js';
-import type { Admit } from '../../../services/job-tracker/store/transitions.js';
-import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { idGenerator } from '../../../shared/ids.js';
-import { partIdOf } from '../../../shared/workflow/part-id.js';
-import { admit, finish, limit, OpenStore, save, signal, type StoreFixture, t0, worker } from './fixture.js';
+import { partKey } from '../../../services/job-tracker/store/task-key.ts';
+import type { Admit } from '../../../services/job-tracker/store/transitions.ts';
+import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
+import { idGenerator } from '../../../shared/ids.ts';
+import { partIdOf } from '../../../shared/workflow/part-id.ts';
+import { admit, finish, limit, OpenStore, save, signal, type StoreFixture, t0, worker } from './fixture.ts';
 
 const dayMs = 86_400_000;
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { AttemptEnd } from '../../../services/job-tracker/store/transitions.js';
-import { admit, finish, OpenStore, type StoreFixture, t0 } from './fixture.js';
+import type { AttemptEnd } from '../../../services/job-tracker/store/transitions.ts';
+import { admit, finish, OpenStore, type StoreFixture, t0 } from './fixture.ts';
 
 const later = t0 + 3_600_000;
 const end = { message: '', truncated: false, startedAt: t0 } as const;

@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
-import { rerunIdOf } from '../../../services/job-tracker/store/rerun-id.js';
-import { OwnedGroups } from '../../../services/job-tracker/core/queue/owned-groups.js';
-import { hourMs, minuteMs } from '../../../services/job-tracker/store/statistics-store.js';
-import { getReruns } from '../../../services/job-tracker/operations/statistics/get-reruns.js';
-import { listFailures } from '../../../services/job-tracker/operations/statistics/list-failures.js';
-import { RunCounts } from '../../../services/job-tracker/operations/statistics/run-counts.js';
-import { Searches } from '../../../services/job-tracker/core/reads/searches.js';
-import { VirtualClock } from '../../kit/virtual-clock.js';
-import { finish, OpenStore, type StoreFixture, t0 } from './fixture.js';
+import { rerunIdOf } from '../../../services/job-tracker/store/rerun-id.ts';
+import { OwnedGroups } from '../../../services/job-tracker/core/queue/owned-groups.ts';
+import { hourMs, minuteMs } from '../../../services/job-tracker/store/statistics-store.ts';
+import { getReruns } from '../../../services/job-tracker/operations/statistics/get-reruns.ts';
+import { listFailures } from '../../../services/job-tracker/operations/statistics/list-failures.ts';
+import { RunCounts } from '../../../services/job-tracker/operations/statistics/run-counts.ts';
+import { Searches } from '../../../services/job-tracker/core/reads/searches.ts';
+import { VirtualClock } from '../../kit/virtual-clock.ts';
+import { finish, OpenStore, type StoreFixture, t0 } from './fixture.ts';
 
 /** A full hour, at which a release came. */
 const released = t0 - (t0 % hourMs) + hourMs;

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { newId } from '../../../shared/ids.js';
-import { type FireRun, heldUntil, type PastPeriods } from '../../../services/job-tracker/store/schedule-store.js';
-import { runKey } from '../../../services/job-tracker/store/task-key.js';
+import { newId } from '../../../shared/ids.ts';
+import { type FireRun, heldUntil, type PastPeriods } from '../../../services/job-tracker/store/schedule-store.ts';
+import { runKey } from '../../../services/job-tracker/store/task-key.ts';
 import {
   admit,
   allPartitions,
@@ -20,7 +20,7 @@ import {
   t0,
   worker,
   type StoreFixture,
-} from './fixture.js';
+} from './fixture.ts';
 
 /** Fires of schedules, and the runs that are held. */
 export function fires(fixture: () => StoreFixture): void {

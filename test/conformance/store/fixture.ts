@@ -1,14 +1,14 @@
-import { newId } from '../../../shared/ids.js';
-import type { GroupLimits, Limit } from '../../../services/job-tracker/store/group-limits.js';
-import type { Save, Signal } from '../../../services/job-tracker/store/run-state-store.js';
-import type { Hurry, KeyLimits, LimitKey } from '../../../services/job-tracker/store/key-store.js';
-import type { RunPolicy, WorkerIdentity } from '../../../services/job-tracker/store/queue-rows.js';
+import { newId } from '../../../shared/ids.ts';
+import type { GroupLimits, Limit } from '../../../services/job-tracker/store/group-limits.ts';
+import type { Save, Signal } from '../../../services/job-tracker/store/run-state-store.ts';
+import type { Hurry, KeyLimits, LimitKey } from '../../../services/job-tracker/store/key-store.ts';
+import type { RunPolicy, WorkerIdentity } from '../../../services/job-tracker/store/queue-rows.ts';
 import type {
   HeldEpoch,
   LoadedPartition,
   OwnerIdentity,
   QueueStore,
-} from '../../../services/job-tracker/store/queue-store.js';
+} from '../../../services/job-tracker/store/queue-store.ts';
 import type {
   Alter,
   AlterOutcome,
@@ -22,7 +22,7 @@ import type {
   PassedTime,
   Release,
   ReleaseOutcome,
-} from '../../../services/job-tracker/store/schedule-store.js';
+} from '../../../services/job-tracker/store/schedule-store.ts';
 import type {
   Admit,
   AdmitOutcome,
@@ -36,10 +36,10 @@ import type {
   Start,
   StartOutcome,
   Transition,
-} from '../../../services/job-tracker/store/transitions.js';
-import { runKey } from '../../../services/job-tracker/store/task-key.js';
-import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { isPartKey, namesOf } from '../../../services/job-tracker/store/task-key.js';
+} from '../../../services/job-tracker/store/transitions.ts';
+import { runKey } from '../../../services/job-tracker/store/task-key.ts';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
+import { isPartKey, namesOf } from '../../../services/job-tracker/store/task-key.ts';
 
 /** A database of its own, on which any number of stores can be connected. */
 export interface StoreFixture {

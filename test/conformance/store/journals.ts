@@ -1,14 +1,14 @@
 import { beforeEach, expect, it } from 'vitest';
-import { policyText } from '../../../services/job-tracker/store/common/policy-text.js';
+import { policyText } from '../../../services/job-tracker/store/common/policy-text.ts';
 import {
   type JournalChange,
   type PassMessages,
   type SendMessage,
-} from '../../../services/job-tracker/store/journal-store.js';
-import type { Save } from '../../../services/job-tracker/store/run-state-store.js';
-import { derivedId, newId } from '../../../shared/ids.js';
-import type { JournalChunk } from '../../../shared/workflow/journal-chunks.js';
-import { defaultPolicy, finish, OpenStore, save, sleep, type StoreFixture, t0 } from './fixture.js';
+} from '../../../services/job-tracker/store/journal-store.ts';
+import type { Save } from '../../../services/job-tracker/store/run-state-store.ts';
+import { derivedId, newId } from '../../../shared/ids.ts';
+import type { JournalChunk } from '../../../shared/workflow/journal-chunks.ts';
+import { defaultPolicy, finish, OpenStore, save, sleep, type StoreFixture, t0 } from './fixture.ts';
 
 export const chunk = (number: number, results = '["€"]'): JournalChunk => ({ number, records: `[${number}]`, results });
 

@@ -1,6 +1,6 @@
 import { beforeEach, expect, it } from 'vitest';
-import { allKeys, type KeyLimits, stepKeyOf } from '../../../services/job-tracker/store/key-store.js';
-import type { Admit, Transition } from '../../../services/job-tracker/store/transitions.js';
+import { allKeys, type KeyLimits, stepKeyOf } from '../../../services/job-tracker/store/key-store.ts';
+import type { Admit, Transition } from '../../../services/job-tracker/store/transitions.ts';
 import {
   admit,
   cancel,
@@ -13,7 +13,7 @@ import {
   type StoreFixture,
   t0,
   worker,
-} from './fixture.js';
+} from './fixture.ts';
 
 const withSlot = (key: string, taskId: string, values: Partial<Admit> = {}): Admit =>
   admit({ taskId, policy: { ...defaultPolicy, limitKey: key }, start: { worker, fence: 1 }, ...values });

@@ -6,9 +6,9 @@ import {
   type KeyLimits,
   stepKeyOf,
   storedKeyOf,
-} from '../../../services/job-tracker/store/key-store.js';
-import { partKey, partsTask } from '../../../services/job-tracker/store/task-key.js';
-import type { Admit, PromoteOutcome, Transition } from '../../../services/job-tracker/store/transitions.js';
+} from '../../../services/job-tracker/store/key-store.ts';
+import { partKey, partsTask } from '../../../services/job-tracker/store/task-key.ts';
+import type { Admit, PromoteOutcome, Transition } from '../../../services/job-tracker/store/transitions.ts';
 import {
   admit,
   cancel,
@@ -27,7 +27,7 @@ import {
   start,
   type StoreFixture,
   t0,
-} from './fixture.js';
+} from './fixture.ts';
 
 const keyed = (key: string, taskId: string, values: Partial<Admit> = {}): Admit =>
   admit({ taskId, policy: { ...defaultPolicy, limitKey: key }, ...values });

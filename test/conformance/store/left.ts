@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { newId } from '../../../shared/ids.js';
-import type { FireRun } from '../../../services/job-tracker/store/schedule-store.js';
-import { runKey } from '../../../services/job-tracker/store/task-key.js';
+import { newId } from '../../../shared/ids.ts';
+import type { FireRun } from '../../../services/job-tracker/store/schedule-store.ts';
+import { runKey } from '../../../services/job-tracker/store/task-key.ts';
 import {
   admit,
   allPartitions,
@@ -16,7 +16,7 @@ import {
   t0,
   worker,
   type StoreFixture,
-} from './fixture.js';
+} from './fixture.ts';
 
 /** Runs of a task that are too many to end in one transition. */
 export function leftRuns(fixture: () => StoreFixture): void {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { admit, limit, OpenStore, owner, type StoreFixture, t0 } from './fixture.js';
+import { admit, limit, OpenStore, owner, type StoreFixture, t0 } from './fixture.ts';
 
 /** The limits of a group. */
 export function limits(fixture: () => StoreFixture): void {

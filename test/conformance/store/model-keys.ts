@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
-import { allKeys, type KeyLimits } from '../../../services/job-tracker/store/key-store.js';
-import type { Outcome, Transition } from '../../../services/job-tracker/store/transitions.js';
+import { allKeys, type KeyLimits } from '../../../services/job-tracker/store/key-store.ts';
+import type { Outcome, Transition } from '../../../services/job-tracker/store/transitions.ts';
 
 /** One random step that only matters with keys. */
 export type KeyStep =

@@ -1,5 +1,5 @@
 import * as fc from 'fast-check';
-import { newId } from '../../../shared/ids.js';
+import { newId } from '../../../shared/ids.ts';
 import type {
   Alter,
   Bounded,
@@ -7,10 +7,10 @@ import type {
   LeftRuns,
   PassedTime,
   ScheduleRow,
-} from '../../../services/job-tracker/store/schedule-store.js';
-import type { Transition } from '../../../services/job-tracker/store/transitions.js';
-import { runKey } from '../../../services/job-tracker/store/task-key.js';
-import { alter, endRuns, enroll, fire, t0, worker } from './fixture.js';
+} from '../../../services/job-tracker/store/schedule-store.ts';
+import type { Transition } from '../../../services/job-tracker/store/transitions.ts';
+import { runKey } from '../../../services/job-tracker/store/task-key.ts';
+import { alter, endRuns, enroll, fire, t0, worker } from './fixture.ts';
 
 /** One random step of a schedule. */
 export type ScheduleStep =

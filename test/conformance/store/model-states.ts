@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
-import type { InstanceRow } from '../../../services/job-tracker/store/status-store.js';
-import type { Transition } from '../../../services/job-tracker/store/transitions.js';
-import { handOver, save, signal, sleep } from './fixture.js';
+import type { InstanceRow } from '../../../services/job-tracker/store/status-store.ts';
+import type { Transition } from '../../../services/job-tracker/store/transitions.ts';
+import { handOver, save, signal, sleep } from './fixture.ts';
 
 /** One random step with checkpoints, signals or sleep. */
 export interface StateStep {

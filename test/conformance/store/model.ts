@@ -1,16 +1,16 @@
 import * as fc from 'fast-check';
 import { deepStrictEqual as same } from 'node:assert';
 import { expect, it } from 'vitest';
-import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { newId } from '../../../shared/ids.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import type { GroupLimits } from '../../../services/job-tracker/store/group-limits.js';
-import type { LoadedGroup } from '../../../services/job-tracker/store/queue-rows.js';
-import type { Bounded, Enroll, ScheduleRow } from '../../../services/job-tracker/store/schedule-store.js';
-import { partKey, partsTask } from '../../../services/job-tracker/store/task-key.js';
-import type { Admit, Outcome, Transition } from '../../../services/job-tracker/store/transitions.js';
-import type { KeyHold } from '../../../services/job-tracker/store/key-store.js';
-import type { InstanceRow } from '../../../services/job-tracker/store/status-store.js';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
+import { newId } from '../../../shared/ids.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import type { GroupLimits } from '../../../services/job-tracker/store/group-limits.ts';
+import type { LoadedGroup } from '../../../services/job-tracker/store/queue-rows.ts';
+import type { Bounded, Enroll, ScheduleRow } from '../../../services/job-tracker/store/schedule-store.ts';
+import { partKey, partsTask } from '../../../services/job-tracker/store/task-key.ts';
+import type { Admit, Outcome, Transition } from '../../../services/job-tracker/store/transitions.ts';
+import type { KeyHold } from '../../../services/job-tracker/store/key-store.ts';
+import type { InstanceRow } from '../../../services/job-tracker/store/status-store.ts';
 import {
   admit,
   allPartitions,
@@ -27,13 +27,13 @@ import {
   t0,
   worker,
   type StoreFixture,
-} from './fixture.js';
-import { bound, type ScheduleStep, scheduleStep, scheduleTransition } from './model-schedules.js';
-import { inOneOrder, type KeyStep, keyStep, modelKeys, withKey } from './model-keys.js';
-import { type StateStep, stateStep, stateTransition } from './model-states.js';
-import { MemoryDatabase } from '../../simulation/store/memory-database.js';
-import { MemoryStore } from '../../simulation/store/memory-store.js';
-import { sized } from '../../kit/sized.js';
+} from './fixture.ts';
+import { bound, type ScheduleStep, scheduleStep, scheduleTransition } from './model-schedules.ts';
+import { inOneOrder, type KeyStep, keyStep, modelKeys, withKey } from './model-keys.ts';
+import { type StateStep, stateStep, stateTransition } from './model-states.ts';
+import { MemoryDatabase } from '../../simulation/store/memory-database.ts';
+import { MemoryStore } from '../../simulation/store/memory-store.ts';
+import { sized } from '../../kit/sized.ts';
 
 /** One random step. Numbers choose among the existing instances. */
 type Step =

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { CommitFailed } from '../../../services/job-tracker/store/commit-failed.js';
-import { admit, OpenStore, owner, start, t0, type StoreFixture, worker } from './fixture.js';
+import { CommitFailed } from '../../../services/job-tracker/store/commit-failed.ts';
+import { admit, OpenStore, owner, start, t0, type StoreFixture, worker } from './fixture.ts';
 
 /** Identity, epochs, and the data for a new owner. */
 export function ownership(fixture: () => StoreFixture): void {

@@ -1,6 +1,6 @@
 import { afterAll } from 'vitest';
-import { queueStoreConformance } from './suite.js';
-import { SharedPostgres } from './postgres/fixture.js';
+import { queueStoreConformance } from './suite.ts';
+import { SharedPostgres } from './postgres/fixture.ts';
 
 const server = new SharedPostgres();
 afterAll(() => server.stop());

@@ -1,8 +1,8 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
-import { eventually } from '../../kit/eventually.js';
-import type { Acked } from './child.js';
+import { eventually } from '../../kit/eventually.ts';
+import type { Acked } from './child.ts';
 
 const entry = fileURLToPath(new URL('child.js', import.meta.url));
 

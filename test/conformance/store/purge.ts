@@ -1,9 +1,9 @@
 import { randomFillSync } from 'node:crypto';
 import { expect, it } from 'vitest';
-import { partIdOf } from '../../../shared/workflow/part-id.js';
-import { partKey } from '../../../services/job-tracker/store/task-key.js';
-import { idGenerator } from '../../../shared/ids.js';
-import { admit, allPartitions, cancel, finish, OpenStore, t0, worker, type StoreFixture } from './fixture.js';
+import { partIdOf } from '../../../shared/workflow/part-id.ts';
+import { partKey } from '../../../services/job-tracker/store/task-key.ts';
+import { idGenerator } from '../../../shared/ids.ts';
+import { admit, allPartitions, cancel, finish, OpenStore, t0, worker, type StoreFixture } from './fixture.ts';
 
 /** Tests which rows retention deletes and keeps. */
 export function purging(fixture: () => StoreFixture): void {

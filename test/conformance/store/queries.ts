@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { newId } from '../../../shared/ids.js';
-import { partIdOf, partIds } from '../../../shared/workflow/part-id.js';
-import type { InstanceFilter } from '../../../services/job-tracker/store/status-store.js';
-import { partKey } from '../../../services/job-tracker/store/task-key.js';
-import { admit, cancel, finish, OpenStore, retry, t0, type StoreFixture, worker } from './fixture.js';
+import { newId } from '../../../shared/ids.ts';
+import { partIdOf, partIds } from '../../../shared/workflow/part-id.ts';
+import type { InstanceFilter } from '../../../services/job-tracker/store/status-store.ts';
+import { partKey } from '../../../services/job-tracker/store/task-key.ts';
+import { admit, cancel, finish, OpenStore, retry, t0, type StoreFixture, worker } from './fixture.ts';
 
 /** Tests the status reads. */
 export function queries(fixture: () => StoreFixture): void {

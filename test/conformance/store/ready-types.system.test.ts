@@ -1,11 +1,11 @@
 import pg from 'pg';
 import { expect, it, onTestFinished } from 'vitest';
-import type { QueueStore } from '../../../services/job-tracker/store/queue-store.js';
-import { startOfOrder } from '../../../services/job-tracker/store/ready-key.js';
-import { seekReady } from '../../../services/job-tracker/store/postgres/reads/owner-reads.js';
-import { createPostgresStore } from '../../../services/job-tracker/store/postgres/postgres-store.js';
-import { startPostgres } from '../../kit/postgres.js';
-import { admit, OpenStore } from './fixture.js';
+import type { QueueStore } from '../../../services/job-tracker/store/queue-store.ts';
+import { startOfOrder } from '../../../services/job-tracker/store/ready-key.ts';
+import { seekReady } from '../../../services/job-tracker/store/postgres/reads/owner-reads.ts';
+import { createPostgresStore } from '../../../services/job-tracker/store/postgres/postgres-store.ts';
+import { startPostgres } from '../../kit/postgres.ts';
+import { admit, OpenStore } from './fixture.ts';
 
 /** Stores a backlog and one job of another type behind it. Returns the arrival of that job. */
 async function mailBehind(store: QueueStore, thousands: number): Promise<number> {

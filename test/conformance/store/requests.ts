@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { expect, it } from 'vitest';
-import type { RequestKey } from '../../../services/job-tracker/store/request-store.js';
-import { derivedId } from '../../../shared/ids.js';
-import { admit, enroll, finish, OpenStore, type StoreFixture, t0 } from './fixture.js';
+import type { RequestKey } from '../../../services/job-tracker/store/request-store.ts';
+import { derivedId } from '../../../shared/ids.ts';
+import { admit, enroll, finish, OpenStore, type StoreFixture, t0 } from './fixture.ts';
 
 const requested = (taskId: string): { taskId: string; id: string; request: RequestKey } => ({
   taskId,

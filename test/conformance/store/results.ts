@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { newId } from '../../../shared/ids.js';
-import type { LogRow } from '../../../services/job-tracker/store/log-and-feedback-rows.js';
-import { admit, allPartitions, finish, OpenStore, retry, t0, type StoreFixture } from './fixture.js';
+import { newId } from '../../../shared/ids.ts';
+import type { LogRow } from '../../../services/job-tracker/store/log-and-feedback-rows.ts';
+import { admit, allPartitions, finish, OpenStore, retry, t0, type StoreFixture } from './fixture.ts';
 
 /** The feedback queue, log lines and the purge. */
 export function results(fixture: () => StoreFixture): void {

@@ -1,13 +1,13 @@
 import { beforeEach, expect, it } from 'vitest';
-import { allKeys } from '../../../services/job-tracker/store/key-store.js';
-import { partIdOf } from '../../../shared/workflow/part-id.js';
-import type { InstanceRow, PartOutline } from '../../../services/job-tracker/store/status-store.js';
-import { partKey } from '../../../services/job-tracker/store/task-key.js';
-import type { Admit, FinishOutcome, Transition } from '../../../services/job-tracker/store/transitions.js';
-import { asPartOf, encodeJob, type PartOrigin } from '../../../shared/grpc/codecs/job-codec.js';
-import { newId } from '../../../shared/ids.js';
-import { maxSignals, maxStateBytes } from '../../../shared/job/run-state.js';
-import { journalPrefix } from '../../../shared/workflow/journal.js';
+import { allKeys } from '../../../services/job-tracker/store/key-store.ts';
+import { partIdOf } from '../../../shared/workflow/part-id.ts';
+import type { InstanceRow, PartOutline } from '../../../services/job-tracker/store/status-store.ts';
+import { partKey } from '../../../services/job-tracker/store/task-key.ts';
+import type { Admit, FinishOutcome, Transition } from '../../../services/job-tracker/store/transitions.ts';
+import { asPartOf, encodeJob, type PartOrigin } from '../../../shared/grpc/codecs/job-codec.ts';
+import { newId } from '../../../shared/ids.ts';
+import { maxSignals, maxStateBytes } from '../../../shared/job/run-state.ts';
+import { journalPrefix } from '../../../shared/workflow/journal.ts';
 import {
   admit,
   alter,
@@ -30,7 +30,7 @@ import {
   type StoreFixture,
   t0,
   worker,
-} from './fixture.js';
+} from './fixture.ts';
 
 const later = t0 + 60_000;
 

@@ -11,7 +11,7 @@ import {
   t0,
   worker,
   type StoreFixture,
-} from './fixture.js';
+} from './fixture.ts';
 
 /** Steps 2 to 5: ready, executing, the end of an attempt. */
 export function runs(fixture: () => StoreFixture): void {

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import { randomFillSync } from 'node:crypto';
-import { idGenerator, newId } from '../../../shared/ids.js';
-import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import type { Enroll, ScheduleKey, ScheduleRow } from '../../../services/job-tracker/store/schedule-store.js';
-import { runKey } from '../../../services/job-tracker/store/task-key.js';
+import { idGenerator, newId } from '../../../shared/ids.ts';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
+import type { Enroll, ScheduleKey, ScheduleRow } from '../../../services/job-tracker/store/schedule-store.ts';
+import { runKey } from '../../../services/job-tracker/store/task-key.ts';
 import {
   admit,
   alter,
@@ -18,7 +18,7 @@ import {
   start,
   t0,
   type StoreFixture,
-} from './fixture.js';
+} from './fixture.ts';
 
 /** Schedules: how they are enrolled, read and kept. */
 export function schedules(fixture: () => StoreFixture): void {

@@ -4,22 +4,22 @@ import { join } from 'node:path';
 import Database from 'better-sqlite3';
 import pg from 'pg';
 import { expect, it } from 'vitest';
-import { isChosen } from '../../../services/job-tracker/store/group-choice.js';
-import type { QueueStore } from '../../../services/job-tracker/store/queue-store.js';
-import type { InstanceFilter, InstanceRow } from '../../../services/job-tracker/store/status-store.js';
-import { InstanceReads as PostgresReads } from '../../../services/job-tracker/store/postgres/reads/instance-reads.js';
-import { onConnection } from '../../../services/job-tracker/store/postgres/open.js';
-import { InstanceReads as SqliteReads } from '../../../services/job-tracker/store/sqlite/reads/instance-reads.js';
-import { OwnerReads } from '../../../services/job-tracker/store/sqlite/reads/owner-reads.js';
-import { RunSearch } from '../../../services/job-tracker/store/sqlite/search/run-search.js';
-import { prepareWriterSql } from '../../../services/job-tracker/store/sqlite/commit/writer-sql.js';
-import type { WriterState } from '../../../services/job-tracker/store/sqlite/commit/writer-state.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { grownPostgres, grownSqlite, history, indexAll } from '../../bench/growth/history.js';
-import { type Asked, combinedFilters, queries } from '../../bench/growth/queries.js';
-import { startPostgres } from '../../kit/postgres.js';
-import { systemPart } from '../../kit/system-parts.js';
-import { own } from '../../../services/job-tracker/store/postgres/function-sets.js';
+import { isChosen } from '../../../services/job-tracker/store/group-choice.ts';
+import type { QueueStore } from '../../../services/job-tracker/store/queue-store.ts';
+import type { InstanceFilter, InstanceRow } from '../../../services/job-tracker/store/status-store.ts';
+import { InstanceReads as PostgresReads } from '../../../services/job-tracker/store/postgres/reads/instance-reads.ts';
+import { onConnection } from '../../../services/job-tracker/store/postgres/open.ts';
+import { InstanceReads as SqliteReads } from '../../../services/job-tracker/store/sqlite/reads/instance-reads.ts';
+import { OwnerReads } from '../../../services/job-tracker/store/sqlite/reads/owner-reads.ts';
+import { RunSearch } from '../../../services/job-tracker/store/sqlite/search/run-search.ts';
+import { prepareWriterSql } from '../../../services/job-tracker/store/sqlite/commit/writer-sql.ts';
+import type { WriterState } from '../../../services/job-tracker/store/sqlite/commit/writer-state.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { grownPostgres, grownSqlite, history, indexAll } from '../../bench/growth/history.ts';
+import { type Asked, combinedFilters, queries } from '../../bench/growth/queries.ts';
+import { startPostgres } from '../../kit/postgres.ts';
+import { systemPart } from '../../kit/system-parts.ts';
+import { own } from '../../../services/job-tracker/store/postgres/function-sets.ts';
 
 /**
  * Sizes of the histories, a hundredth of those of `npm run bench -- --scenario growth`. This test counts pages, whose

@@ -1,12 +1,12 @@
 import { randomFillSync } from 'node:crypto';
 import { expect, it } from 'vitest';
-import { isChosen } from '../../../services/job-tracker/store/group-choice.js';
-import type { QueueStore } from '../../../services/job-tracker/store/queue-store.js';
-import type { Admit } from '../../../services/job-tracker/store/transitions.js';
-import type { InstanceFilter } from '../../../services/job-tracker/store/status-store.js';
-import { idGenerator } from '../../../shared/ids.js';
-import { Random } from '../../simulation/random.js';
-import { admit, cancel, finish, OpenStore, otherWorker, t0, type StoreFixture, worker } from './fixture.js';
+import { isChosen } from '../../../services/job-tracker/store/group-choice.ts';
+import type { QueueStore } from '../../../services/job-tracker/store/queue-store.ts';
+import type { Admit } from '../../../services/job-tracker/store/transitions.ts';
+import type { InstanceFilter } from '../../../services/job-tracker/store/status-store.ts';
+import { idGenerator } from '../../../shared/ids.ts';
+import { Random } from '../../simulation/random.ts';
+import { admit, cancel, finish, OpenStore, otherWorker, t0, type StoreFixture, worker } from './fixture.ts';
 
 /** More than two blocks of arrivals: see blocks.ts. */
 const arrivals = 8_300;

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { admit, alter, enroll, finish, fire, fireRun, OpenStore, owner, retry, start, t0 } from './fixture.js';
-import type { StoreFixture } from './fixture.js';
+import { admit, alter, enroll, finish, fire, fireRun, OpenStore, owner, retry, start, t0 } from './fixture.ts';
+import type { StoreFixture } from './fixture.ts';
 
 const hour = 3_600_000;
 

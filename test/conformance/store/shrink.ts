@@ -1,8 +1,8 @@
 import { randomFillSync } from 'node:crypto';
 import { beforeEach, expect, it } from 'vitest';
-import { partIdOf } from '../../../shared/workflow/part-id.js';
-import { partKey } from '../../../services/job-tracker/store/task-key.js';
-import { idGenerator, timeOfId } from '../../../shared/ids.js';
+import { partIdOf } from '../../../shared/workflow/part-id.ts';
+import { partKey } from '../../../services/job-tracker/store/task-key.ts';
+import { idGenerator, timeOfId } from '../../../shared/ids.ts';
 import {
   admit,
   allPartitions,
@@ -15,7 +15,7 @@ import {
   t0,
   worker,
   type StoreFixture,
-} from './fixture.js';
+} from './fixture.ts';
 
 const minuteMs = 60_000;
 const minutes = 20;

@@ -1,4 +1,4 @@
-import { queueStoreConformance } from './suite.js';
-import { SqliteFixture } from './sqlite/fixture.js';
+import { queueStoreConformance } from './suite.ts';
+import { SqliteFixture } from './sqlite/fixture.ts';
 
 queueStoreConformance('SQLite', async () => new SqliteFixture());

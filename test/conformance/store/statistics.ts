@@ -4,8 +4,8 @@ import {
   type CountsFilter,
   hourMs,
   minuteMs,
-} from '../../../services/job-tracker/store/statistics-store.js';
-import { OpenStore, type StoreFixture } from './fixture.js';
+} from '../../../services/job-tracker/store/statistics-store.ts';
+import { OpenStore, type StoreFixture } from './fixture.ts';
 
 const at = 1_700_000_000_000 - (1_700_000_000_000 % hourMs);
 

@@ -1,17 +1,17 @@
 import { expect, it } from 'vitest';
-import type { OwnedGroups } from '../../../services/job-tracker/core/queue/owned-groups.js';
-import type { QueueStore } from '../../../services/job-tracker/store/queue-store.js';
-import { listInstances } from '../../../services/job-tracker/operations/status/list-instances.js';
-import { listSchedules } from '../../../services/job-tracker/features/schedules/lists/list-schedules.js';
-import type { SearchClock } from '../../../services/job-tracker/core/reads/paging.js';
-import { received } from '../../kit/received.js';
-import type { ListInstancesRequest } from '../../../shared/grpc/generated/lts/v1/ListInstancesRequest.js';
-import type { ListInstancesResponse } from '../../../shared/grpc/generated/lts/v1/ListInstancesResponse.js';
-import type { ListSchedulesRequest } from '../../../shared/grpc/generated/lts/v1/ListSchedulesRequest.js';
-import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { newId } from '../../../shared/ids.js';
-import { planOf, planToText, type SchedulePlan } from '../../../shared/schedule/schedule-plan.js';
-import { admit, cancel, finish, retry, alter, enroll, OpenStore, type StoreFixture, t0 } from './fixture.js';
+import type { OwnedGroups } from '../../../services/job-tracker/core/queue/owned-groups.ts';
+import type { QueueStore } from '../../../services/job-tracker/store/queue-store.ts';
+import { listInstances } from '../../../services/job-tracker/operations/status/list-instances.ts';
+import { listSchedules } from '../../../services/job-tracker/features/schedules/lists/list-schedules.ts';
+import type { SearchClock } from '../../../services/job-tracker/core/reads/paging.ts';
+import { received } from '../../kit/received.ts';
+import type { ListInstancesRequest } from '../../../shared/grpc/generated/lts/v1/ListInstancesRequest.ts';
+import type { ListInstancesResponse } from '../../../shared/grpc/generated/lts/v1/ListInstancesResponse.ts';
+import type { ListSchedulesRequest } from '../../../shared/grpc/generated/lts/v1/ListSchedulesRequest.ts';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
+import { newId } from '../../../shared/ids.ts';
+import { planOf, planToText, type SchedulePlan } from '../../../shared/schedule/schedule-plan.ts';
+import { admit, cancel, finish, retry, alter, enroll, OpenStore, type StoreFixture, t0 } from './fixture.ts';
 
 const standingClock: SearchClock = { monotonic: () => 0 };
 

@@ -14,22 +14,22 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import pg from 'pg';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
-import { newId } from '../../../shared/ids.js';
-import { silentLogger } from '../../../shared/log/logger.js';
-import { packageRoot } from '../../../shared/package-root.js';
-import { version } from '../../../shared/version.js';
-import { ZooKeeperRegistry } from '../../../shared/registry/registries/zookeeper/zookeeper-registry.js';
-import { createSqliteStore } from '../../../services/job-tracker/store/sqlite/sqlite-store.js';
-import { eventually } from '../../kit/eventually.js';
-import { type Ended, lts as runLts } from '../../kit/lts.js';
-import { startPgBouncer } from '../../kit/pgbouncer.js';
-import { pathWithPostgres } from '../../kit/postgres.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { ZooKeeperServer } from '../../kit/zookeeper.js';
-import { systemPart } from '../../kit/system-parts.js';
-import { sized } from '../../kit/sized.js';
-import { admit, OpenStore, owner, t0 } from './fixture.js';
-import { type PostgresFixture, SharedPostgres } from './postgres/fixture.js';
+import { newId } from '../../../shared/ids.ts';
+import { silentLogger } from '../../../shared/log/logger.ts';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { version } from '../../../shared/version.ts';
+import { ZooKeeperRegistry } from '../../../shared/registry/registries/zookeeper/zookeeper-registry.ts';
+import { createSqliteStore } from '../../../services/job-tracker/store/sqlite/sqlite-store.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { type Ended, lts as runLts } from '../../kit/lts.ts';
+import { startPgBouncer } from '../../kit/pgbouncer.ts';
+import { pathWithPostgres } from '../../kit/postgres.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { ZooKeeperServer } from '../../kit/zookeeper.ts';
+import { systemPart } from '../../kit/system-parts.ts';
+import { sized } from '../../kit/sized.ts';
+import { admit, OpenStore, owner, t0 } from './fixture.ts';
+import { type PostgresFixture, SharedPostgres } from './postgres/fixture.ts';
 
 // Uses a real tracker, ZooKeeper and PostgreSQL.
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { SessionRow, UserRow, UserStore } from '../../../services/job-tracker/store/user-store.js';
-import { OpenStore, type StoreFixture, t0 } from './fixture.js';
+import type { SessionRow, UserRow, UserStore } from '../../../services/job-tracker/store/user-store.ts';
+import { OpenStore, type StoreFixture, t0 } from './fixture.ts';
 
 const anna: UserRow = {
   ...{ name: 'anna', password: 'hash-1', roles: 'read operate:shop', stamp: 's1', createdAt: t0, changedAt: t0 },

@@ -2,11 +2,11 @@
 import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { Cluster } from '../../harness/cluster/cluster.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { findPart, howToGet, systemParts } from '../../kit/system-parts.js';
-import { Scenes, slotsPerWorker } from './scenes.js';
-import { say, showCallsToTry } from './show.js';
+import { Cluster } from '../../harness/cluster/cluster.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { findPart, howToGet, systemParts } from '../../kit/system-parts.ts';
+import { Scenes, slotsPerWorker } from './scenes.ts';
+import { say, showCallsToTry } from './show.ts';
 
 /** Returns whether the servers are installed, and says how to get those that are not. */
 function hasServers(): boolean {

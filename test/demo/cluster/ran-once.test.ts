@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { checkRanOnce } from './ran-once.js';
+import { checkRanOnce } from './ran-once.ts';
 
 const tasks = ['a', 'b'];
 const once = { started: tasks, ended: tasks, succeeded: tasks, reported: tasks };

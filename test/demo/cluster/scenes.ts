@@ -1,11 +1,11 @@
-import { JobClient, type NewJob } from '../../../services/job-client/index.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { Admin } from '../../harness/cluster/admin.js';
-import { type Cluster, group } from '../../harness/cluster/cluster.js';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { checkRanOnce } from './ran-once.js';
-import { say, showElection, showQueues } from './show.js';
+import { JobClient, type NewJob } from '../../../services/job-client/index.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { Admin } from '../../harness/cluster/admin.ts';
+import { type Cluster, group } from '../../harness/cluster/cluster.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { checkRanOnce } from './ran-once.ts';
+import { say, showElection, showQueues } from './show.ts';
 
 export const slotsPerWorker = 4;
 const everyMs = 200;

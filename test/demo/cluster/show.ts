@@ -1,6 +1,6 @@
 import Table from 'cli-table3';
-import type { Admin } from '../../harness/cluster/admin.js';
-import { group } from '../../harness/cluster/cluster.js';
+import type { Admin } from '../../harness/cluster/admin.ts';
+import { group } from '../../harness/cluster/cluster.ts';
 
 export const say = (text: string): void => void process.stdout.write(`${text}\n`);
 

@@ -4,8 +4,8 @@ import { expect, it, vi } from 'vitest';
 
 vi.resetModules();
 vi.stubEnv('TEST_BORDERS_NAMESPACE', 'test');
-const { granted, foreign } = await import('./borders/scene.js');
-await import('./borders.system.test.js');
+const { granted, foreign } = await import('./borders/scene.ts');
+await import('./borders.system.test.ts');
 vi.unstubAllEnvs();
 vi.resetModules();
 

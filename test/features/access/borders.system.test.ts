@@ -3,22 +3,22 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { ClientDuplexStream } from '@grpc/grpc-js';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { maxRefusedRecords } from '../../../shared/access/call-records.js';
-import { Rights } from '../../../shared/access/rights.js';
-import { roles } from '../../../shared/access/roles.js';
-import { isChange, type Rpc } from '../../../shared/access/rpc-row.js';
-import { rpcs } from '../../../shared/access/rpc-table.js';
-import { fromGrpcError } from '../../../shared/errors/grpc-status.js';
-import type { LtsError } from '../../../shared/errors/lts-error.js';
-import { methodNamed } from '../../../shared/grpc/contract.js';
-import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import type { MethodName, UnaryName } from '../../../shared/grpc/methods.js';
-import { newId } from '../../../shared/ids.js';
-import { eventually } from '../../kit/eventually.js';
-import { atEachDepth, foreignFields, requestsOf } from './borders/probes.js';
-import { bearer, foreign, granted, linked, marker, own, Scene, type Things, yearly } from './borders/scene.js';
-import { sized } from '../../kit/sized.js';
+import { maxRefusedRecords } from '../../../shared/access/call-records.ts';
+import { Rights } from '../../../shared/access/rights.ts';
+import { roles } from '../../../shared/access/roles.ts';
+import { isChange, type Rpc } from '../../../shared/access/rpc-row.ts';
+import { rpcs } from '../../../shared/access/rpc-table.ts';
+import { fromGrpcError } from '../../../shared/errors/grpc-status.ts';
+import type { LtsError } from '../../../shared/errors/lts-error.ts';
+import { methodNamed } from '../../../shared/grpc/contract.ts';
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
+import type { MethodName, UnaryName } from '../../../shared/grpc/methods.ts';
+import { newId } from '../../../shared/ids.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { atEachDepth, foreignFields, requestsOf } from './borders/probes.ts';
+import { bearer, foreign, granted, linked, marker, own, Scene, type Things, yearly } from './borders/scene.ts';
+import { sized } from '../../kit/sized.ts';
 
 /*
  * Each role in one group tries each method and each field of a job on another group, at the gateway and at the tracker.

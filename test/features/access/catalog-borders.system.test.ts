@@ -1,12 +1,12 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { TaskTracker } from '../../../services/task-tracker/index.js';
-import type { CatalogValue } from '../../../shared/grpc/generated/lts/v1/CatalogValue.js';
-import type { RequestOf, ResponseOf, UnaryName } from '../../../shared/grpc/methods.js';
-import { silentLogger } from '../../../shared/log/logger.js';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { Scene, yearly } from './borders/scene.js';
+import { TaskTracker } from '../../../services/task-tracker/index.ts';
+import type { CatalogValue } from '../../../shared/grpc/generated/lts/v1/CatalogValue.ts';
+import type { RequestOf, ResponseOf, UnaryName } from '../../../shared/grpc/methods.ts';
+import { silentLogger } from '../../../shared/log/logger.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { Scene, yearly } from './borders/scene.ts';
 
 const scene = new Scene();
 beforeAll(() => scene.start());

@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { loadSettings } from '../../../shared/config/load-settings.js';
-import { silentLogger } from '../../../shared/log/logger.js';
-import { type RunningStandalone, startStandalone } from '../../../services/standalone/app.js';
-import { standaloneSettings } from '../../../services/standalone/config.js';
-import { lts } from '../../kit/lts.js';
-import { openPage, startBrowser, type WatchedPage } from '../../harness/console/browser.js';
+import { loadSettings } from '../../../shared/config/load-settings.ts';
+import { silentLogger } from '../../../shared/log/logger.ts';
+import { type RunningStandalone, startStandalone } from '../../../services/standalone/app.ts';
+import { standaloneSettings } from '../../../services/standalone/config.ts';
+import { lts } from '../../kit/lts.ts';
+import { openPage, startBrowser, type WatchedPage } from '../../harness/console/browser.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lts-login-'));
 const access = join(folder, 'access');

@@ -6,14 +6,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { jobClientSettings } from '../../../services/job-client/config.js';
-import { loadSettings } from '../../../shared/config/load-settings.js';
-import { maxMessageBytes } from '../../../shared/grpc/options.js';
-import { createAccess } from '../../kit/access-folder.js';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { python } from '../../harness/libraries/programs.js';
+import { jobClientSettings } from '../../../services/job-client/config.ts';
+import { loadSettings } from '../../../shared/config/load-settings.ts';
+import { maxMessageBytes } from '../../../shared/grpc/options.ts';
+import { createAccess } from '../../kit/access-folder.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { python } from '../../harness/libraries/programs.ts';
 
 type Reply = Record<string, unknown>;
 

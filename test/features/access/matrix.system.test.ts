@@ -13,15 +13,15 @@ import {
 } from '@grpc/grpc-js';
 import type { JWK } from 'jose';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { startStandalone } from '../../../services/standalone/app.js';
-import { standaloneSettings } from '../../../services/standalone/config.js';
-import { makeToken } from '../../../shared/access/authority.js';
-import { rpcs } from '../../../shared/access/rpc-table.js';
-import { roles, withIncluded } from '../../../shared/access/roles.js';
-import { loadSettings } from '../../../shared/config/load-settings.js';
-import { methodAt } from '../../../shared/grpc/contract.js';
-import { silentLogger } from '../../../shared/log/logger.js';
-import { lts } from '../../kit/lts.js';
+import { startStandalone } from '../../../services/standalone/app.ts';
+import { standaloneSettings } from '../../../services/standalone/config.ts';
+import { makeToken } from '../../../shared/access/authority.ts';
+import { rpcs } from '../../../shared/access/rpc-table.ts';
+import { roles, withIncluded } from '../../../shared/access/roles.ts';
+import { loadSettings } from '../../../shared/config/load-settings.ts';
+import { methodAt } from '../../../shared/grpc/contract.ts';
+import { silentLogger } from '../../../shared/log/logger.ts';
+import { lts } from '../../kit/lts.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lts-matrix-'));
 const access = join(folder, 'access');

@@ -1,11 +1,11 @@
 // System parts: none.
 import { expect, it, onTestFinished } from 'vitest';
-import { startTrackerAndGateway } from '../../harness/protocol/tracker-and-gateway.js';
-import { Poller } from '../../harness/one-process/poller.js';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { Scene } from './borders/scene.js';
+import { startTrackerAndGateway } from '../../harness/protocol/tracker-and-gateway.ts';
+import { Poller } from '../../harness/one-process/poller.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { Scene } from './borders/scene.ts';
 
 it('lets a token work through the gateway only in its groups, and no administrator at all', async () => {
   const scene = new Scene();

@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ACL, createClient, CreateMode, type Failure, Id, Permission } from 'node-zookeeper-client';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { JobClient } from '../../../services/job-client/index.js';
-import { packageRoot } from '../../../shared/package-root.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { buildTimeoutMs, maven } from '../../harness/libraries/jars.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { ZooKeeperServer } from '../../kit/zookeeper.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { buildTimeoutMs, maven } from '../../harness/libraries/jars.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { ZooKeeperServer } from '../../kit/zookeeper.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lts-zk-closed-'));
 const sessionMs = 4_000;

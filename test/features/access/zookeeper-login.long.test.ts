@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createClient, type ZooKeeperClient } from 'node-zookeeper-client';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { JobClient } from '../../../services/job-client/index.js';
-import { packageRoot } from '../../../shared/package-root.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { ZooKeeperServer } from '../../kit/zookeeper.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { ZooKeeperServer } from '../../kit/zookeeper.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lts-zk-login-'));
 const login = 'lts:s3cret:ü';

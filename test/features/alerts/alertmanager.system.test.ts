@@ -3,13 +3,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import type { Finding } from '../../../services/job-tracker/operations/problems/problem.js';
-import { type NoticeReceiverFixture, startNoticeReceiver } from '../../kit/channels/notice-receiver.js';
-import { sampleChannel } from '../../kit/channels/sample-notice.js';
-import { failing, ToldChannel } from '../../kit/channels/told-channel.js';
-import { eventually } from '../../kit/eventually.js';
-import { lastingPort } from '../../kit/ports.js';
-import { systemPart } from '../../kit/system-parts.js';
+import type { Finding } from '../../../services/job-tracker/operations/problems/problem.ts';
+import { type NoticeReceiverFixture, startNoticeReceiver } from '../../kit/channels/notice-receiver.ts';
+import { sampleChannel } from '../../kit/channels/sample-notice.ts';
+import { failing, ToldChannel } from '../../kit/channels/told-channel.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { systemPart } from '../../kit/system-parts.ts';
 
 /** Starts a real Alertmanager, and returns the function that gives it one alert. */
 async function startAlertmanager(url: string): Promise<(problem: Finding, isOver: boolean) => Promise<unknown>> {

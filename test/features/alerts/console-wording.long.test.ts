@@ -2,10 +2,10 @@
 import { type sendUnaryData, ServerCredentials, status } from '@grpc/grpc-js';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest';
-import { contract } from '../../../shared/grpc/contract.js';
-import { createServer, listen } from '../../../shared/grpc/listen.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { openPage, startBrowser, usualView, type View } from '../../harness/console/browser.js';
+import { contract } from '../../../shared/grpc/contract.ts';
+import { createServer, listen } from '../../../shared/grpc/listen.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { openPage, startBrowser, usualView, type View } from '../../harness/console/browser.ts';
 
 /** The answer or the error of each method. All others answer with empty messages. */
 let answers: Record<string, object | status>;

@@ -1,10 +1,10 @@
 import { afterEach, expect, it } from 'vitest';
-import { JobClient } from '../../../services/job-client/index.js';
-import { type NoticeReceiverFixture, startNoticeReceiver } from '../../kit/channels/notice-receiver.js';
-import { startSmtpServer } from '../../kit/channels/smtp-server.js';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { Cluster, group } from '../../harness/cluster/cluster.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { type NoticeReceiverFixture, startNoticeReceiver } from '../../kit/channels/notice-receiver.ts';
+import { startSmtpServer } from '../../kit/channels/smtp-server.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { Cluster, group } from '../../harness/cluster/cluster.ts';
 
 const cleanUps: (() => Promise<unknown>)[] = [];
 afterEach(async () => {

@@ -1,17 +1,17 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
-import { checkedEntry, withSecretsHidden, withSecretsKept } from '../../../shared/catalog/entries.js';
-import { kindNamed } from '../../../shared/catalog/kinds.js';
-import type { Channel__Output } from '../../../shared/grpc/generated/lts/v1/Channel.js';
+import { checkedEntry, withSecretsHidden, withSecretsKept } from '../../../shared/catalog/entries.ts';
+import { kindNamed } from '../../../shared/catalog/kinds.ts';
+import type { Channel__Output } from '../../../shared/grpc/generated/lts/v1/Channel.ts';
 import {
   type NoticeReceiverFixture,
   type ReceiverFormat,
   startNoticeReceiver,
-} from '../../kit/channels/notice-receiver.js';
-import { sampleChannel } from '../../kit/channels/sample-notice.js';
-import { startSmtpServer } from '../../kit/channels/smtp-server.js';
-import { failing, ToldChannel } from '../../kit/channels/told-channel.js';
-import { blocksOf } from '../../rules/blocks.js';
+} from '../../kit/channels/notice-receiver.ts';
+import { sampleChannel } from '../../kit/channels/sample-notice.ts';
+import { startSmtpServer } from '../../kit/channels/smtp-server.ts';
+import { failing, ToldChannel } from '../../kit/channels/told-channel.ts';
+import { blocksOf } from '../../rules/blocks.ts';
 
 async function channelOf(
   format: ReceiverFormat,

@@ -1,10 +1,10 @@
 /** A problem about a long run tells one that still logs from one that has gone silent. */
 import { expect, it, onTestFinished } from 'vitest';
-import type { RunnerContext, Runners } from '../../../services/task-tracker/index.js';
-import { headlineOf } from '../../../shared/problems/problem-texts.js';
-import { remedyOf } from '../../../shared/problems/remedies.js';
-import { Office } from '../../harness/played/office.js';
-import { type Host, minuteMs } from '../../harness/played/stage.js';
+import type { RunnerContext, Runners } from '../../../services/task-tracker/index.ts';
+import { headlineOf } from '../../../shared/problems/problem-texts.ts';
+import { remedyOf } from '../../../shared/problems/remedies.ts';
+import { Office } from '../../harness/played/office.ts';
+import { type Host, minuteMs } from '../../harness/played/stage.ts';
 
 function runnersOf(host: Host): Runners {
   const logsFor =

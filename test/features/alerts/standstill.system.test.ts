@@ -1,7 +1,7 @@
 /** Work that stands still is reported, and work that waits on purpose is not. Each case has a group of its own. */
 import { expect, it, onTestFinished } from 'vitest';
-import { remedyOf } from '../../../shared/problems/remedies.js';
-import type { JobInput } from '../../../services/job-client/index.js';
+import { remedyOf } from '../../../shared/problems/remedies.ts';
+import type { JobInput } from '../../../services/job-client/index.ts';
 import {
   durable,
   Outcome,
@@ -9,12 +9,12 @@ import {
   RetryLater,
   type RunnerContext,
   type Runners,
-} from '../../../services/task-tracker/index.js';
-import type { RequestOf } from '../../../shared/grpc/methods.js';
-import { sized } from '../../kit/sized.js';
-import { Random } from '../../simulation/random.js';
-import { Office } from '../../harness/played/office.js';
-import { type Host, minuteMs } from '../../harness/played/stage.js';
+} from '../../../services/task-tracker/index.ts';
+import type { RequestOf } from '../../../shared/grpc/methods.ts';
+import { sized } from '../../kit/sized.ts';
+import { Random } from '../../simulation/random.ts';
+import { Office } from '../../harness/played/office.ts';
+import { type Host, minuteMs } from '../../harness/played/stage.ts';
 
 type Work = Partial<JobInput>;
 

@@ -3,8 +3,8 @@ import { mkdirSync, readdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildSync, type BuildOptions } from 'esbuild';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
-import { forms, outsideProject, withStandalone } from '../../harness/deploy/outside-project.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { forms, outsideProject, withStandalone } from '../../harness/deploy/outside-project.ts';
 
 /** Runs a typed job. Its retry policy and the cron expression need protobufjs and cron-parser, which are loaded on demand. */
 const client = `import { JobClient } from 'light-task-scheduler/client';

@@ -4,8 +4,8 @@ import { mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildSync } from 'esbuild';
 import { afterAll, expect, it } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
-import { outsideProject } from '../../harness/deploy/outside-project.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { outsideProject } from '../../harness/deploy/outside-project.ts';
 
 /** With this option, Node.js cannot `require` an ES module, like plain Jest. */
 const likeJest = '--no-experimental-require-module';

@@ -3,10 +3,10 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { type ClientRequest, type IncomingMessage, request } from 'node:http';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { Scheduler } from '../../../services/embedded/index.js';
-import { eventually } from '../../kit/eventually.js';
-import { lastingPort } from '../../kit/ports.js';
-import { anyPorts, Application, installTimeoutMs, isListening } from '../../harness/deploy/application.js';
+import { Scheduler } from '../../../services/embedded/index.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { anyPorts, Application, installTimeoutMs, isListening } from '../../harness/deploy/application.ts';
 
 // Its package.json stays at TypeScript 6, the newest that ts-jest and Nest's CLI accept.
 const app = new Application('nest');

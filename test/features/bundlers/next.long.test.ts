@@ -1,12 +1,12 @@
 import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { Scheduler } from '../../../services/embedded/index.js';
-import { DoNotRetry, type Runners } from '../../../services/task-tracker/index.js';
-import { outsideProject } from '../../harness/deploy/outside-project.js';
-import { eventually } from '../../kit/eventually.js';
-import { lastingPort } from '../../kit/ports.js';
-import { anyPorts, Application, installTimeoutMs } from '../../harness/deploy/application.js';
+import { Scheduler } from '../../../services/embedded/index.ts';
+import { DoNotRetry, type Runners } from '../../../services/task-tracker/index.ts';
+import { outsideProject } from '../../harness/deploy/outside-project.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { anyPorts, Application, installTimeoutMs } from '../../harness/deploy/application.ts';
 
 const app = new Application('next');
 beforeAll(() => app.install(), installTimeoutMs);

@@ -1,10 +1,10 @@
 /** Calendars, data periods and dialects in the pages that show and change schedules. */
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { NewJob } from '../../../services/job-client/index.js';
-import { post } from '../../bench/console/start-console.js';
-import { openPage, startBrowser } from '../../harness/console/browser.js';
-import { type ConsoleCluster, startEmptyCluster } from '../../harness/console/clusters.js';
+import type { NewJob } from '../../../services/job-client/index.ts';
+import { post } from '../../bench/console/start-console.ts';
+import { openPage, startBrowser } from '../../harness/console/browser.ts';
+import { type ConsoleCluster, startEmptyCluster } from '../../harness/console/clusters.ts';
 
 let browser: Browser;
 let cluster: ConsoleCluster;

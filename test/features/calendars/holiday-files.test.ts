@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import type { FileRule } from '../../../services/cli/commands/import/calendar/calendar-of.js';
-import { importCalendar } from '../../../services/cli/commands/import/calendar/import-calendar.js';
-import { importCalendarOptions } from '../../../services/cli/commands/import/options.js';
+import type { FileRule } from '../../../services/cli/commands/import/calendar/calendar-of.ts';
+import { importCalendar } from '../../../services/cli/commands/import/calendar/import-calendar.ts';
+import { importCalendarOptions } from '../../../services/cli/commands/import/options.ts';
 
 type Call = Parameters<typeof importCalendar>[0];
 type Options = Partial<Call['options']>;

@@ -2,12 +2,12 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { type FileRule, lastYearOf, rulesOf } from '../../../services/cli/commands/import/calendar/calendar-of.js';
-import type { CalendarEvent } from '../../../services/cli/commands/import/calendar/calendar-event.js';
-import type { DateOrder } from '../../../services/cli/commands/import/calendar/csv-cells.js';
-import { csvEvents } from '../../../services/cli/commands/import/calendar/csv-events.js';
-import { icsEvents } from '../../../services/cli/commands/import/calendar/ics-events.js';
-import { sourcePath } from '../../harness/import/sources.js';
+import { type FileRule, lastYearOf, rulesOf } from '../../../services/cli/commands/import/calendar/calendar-of.ts';
+import type { CalendarEvent } from '../../../services/cli/commands/import/calendar/calendar-event.ts';
+import type { DateOrder } from '../../../services/cli/commands/import/calendar/csv-cells.ts';
+import { csvEvents } from '../../../services/cli/commands/import/calendar/csv-events.ts';
+import { icsEvents } from '../../../services/cli/commands/import/calendar/ics-events.ts';
+import { sourcePath } from '../../harness/import/sources.ts';
 
 describe('ICS', () => {
   const read = (bytes: Buffer, zone?: string): CalendarEvent[] =>

@@ -6,21 +6,21 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createServer as createTlsServer } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { readConnections } from '../../../shared/calls/connections.js';
-import { grpcCallRunner } from '../../../services/task-tracker/built-in/grpc-call-runner.js';
-import { hostNetwork, type Network } from '../../../shared/calls/network.js';
-import { Routes } from '../../../shared/calls/routes.js';
-import { Targets } from '../../../shared/calls/targets.js';
-import { webCallRunner } from '../../../services/task-tracker/built-in/web-call-runner.js';
-import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { echoMethod, type EchoServers, startEchoServers } from '../../kit/echo-servers.js';
-import { eventually } from '../../kit/eventually.js';
-import { issueCertificate, type Issued } from '../../kit/issue-certificate.js';
-import { type Nginx, serveNginx } from '../../kit/nginx.js';
-import { lastingPort } from '../../kit/ports.js';
-import { contextOf } from '../../kit/runner-context.js';
-import { startTinyproxy, type Tinyproxy } from '../../kit/tinyproxy.js';
+import { readConnections } from '../../../shared/calls/connections.ts';
+import { grpcCallRunner } from '../../../services/task-tracker/built-in/grpc-call-runner.ts';
+import { hostNetwork, type Network } from '../../../shared/calls/network.ts';
+import { Routes } from '../../../shared/calls/routes.ts';
+import { Targets } from '../../../shared/calls/targets.ts';
+import { webCallRunner } from '../../../services/task-tracker/built-in/web-call-runner.ts';
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { echoMethod, type EchoServers, startEchoServers } from '../../kit/echo-servers.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { issueCertificate, type Issued } from '../../kit/issue-certificate.ts';
+import { type Nginx, serveNginx } from '../../kit/nginx.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { contextOf } from '../../kit/runner-context.ts';
+import { startTinyproxy, type Tinyproxy } from '../../kit/tinyproxy.ts';
 
 /* Calls with --connections, to nginx, which demands a client certificate, and through Tinyproxy. */
 

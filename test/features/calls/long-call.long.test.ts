@@ -2,8 +2,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { expect, it, onTestFinished } from 'vitest';
-import { openOutsideClient } from '../../../shared/grpc/outside-client.js';
-import { systemPart } from '../../kit/system-parts.js';
+import { openOutsideClient } from '../../../shared/grpc/outside-client.ts';
+import { systemPart } from '../../kit/system-parts.ts';
 
 /** A server with the defaults of gRPC, which ends a connection after a few pings within five minutes. */
 const program = `

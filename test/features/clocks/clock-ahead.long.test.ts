@@ -2,11 +2,11 @@ import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { storesFor } from '../../kit/sized.js';
-import { eventually } from '../../kit/eventually.js';
-import { WallClock } from '../../kit/wall-clock.js';
-import { Cluster } from '../../harness/cluster/cluster.js';
-import { Load } from '../../harness/cluster/load.js';
+import { storesFor } from '../../kit/sized.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { WallClock } from '../../kit/wall-clock.ts';
+import { Cluster } from '../../harness/cluster/cluster.ts';
+import { Load } from '../../harness/cluster/load.ts';
 
 const hour = 3_600_000;
 

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { newId } from '../../../shared/ids.js';
-import { eventually } from '../../kit/eventually.js';
-import { RepairFixture } from '../../harness/tracker/repair-fixture.js';
+import { newId } from '../../../shared/ids.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { RepairFixture } from '../../harness/tracker/repair-fixture.ts';
 
 const hour = 3_600_000;
 const month = 30 * 24 * hour;

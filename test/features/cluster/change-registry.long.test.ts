@@ -4,14 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pg from 'pg';
 import { expect, it, onTestFinished } from 'vitest';
-import { eventually } from '../../kit/eventually.js';
-import { type Ended, lts } from '../../kit/lts.js';
-import { startPgBouncer } from '../../kit/pgbouncer.js';
-import { lastingPort } from '../../kit/ports.js';
-import { pathWithPostgres, type Postgres, startPostgres } from '../../kit/postgres.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { ZooKeeperServer } from '../../kit/zookeeper.js';
-import { Admin } from '../../harness/cluster/admin.js';
+import { eventually } from '../../kit/eventually.ts';
+import { type Ended, lts } from '../../kit/lts.ts';
+import { startPgBouncer } from '../../kit/pgbouncer.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { pathWithPostgres, type Postgres, startPostgres } from '../../kit/postgres.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { ZooKeeperServer } from '../../kit/zookeeper.ts';
+import { Admin } from '../../harness/cluster/admin.ts';
 
 // Follows "Change the registry" of docs/operations/registry.md, and the store's commands with --registry postgres.
 

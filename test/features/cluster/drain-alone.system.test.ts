@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { Office } from '../../harness/played/office.js';
-import { minuteMs } from '../../harness/played/stage.js';
+import { Office } from '../../harness/played/office.ts';
+import { minuteMs } from '../../harness/played/stage.ts';
 
 it('without a registry, a drain and its end survive a restart of the JobTracker', async () => {
   const office = await Office.open();

@@ -1,11 +1,11 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { eventually } from '../../kit/eventually.js';
-import { lastingPort } from '../../kit/ports.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { Admin } from '../../harness/cluster/admin.js';
-import { Cluster } from '../../harness/cluster/cluster.js';
-import { conclude } from '../../harness/cluster/conclude.js';
-import { Load } from '../../harness/cluster/load.js';
+import { eventually } from '../../kit/eventually.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { Admin } from '../../harness/cluster/admin.ts';
+import { Cluster } from '../../harness/cluster/cluster.ts';
+import { conclude } from '../../harness/cluster/conclude.ts';
+import { Load } from '../../harness/cluster/load.ts';
 
 const groups = ['mail', 'print', 'scan', 'copy', 'bill', 'sort'];
 

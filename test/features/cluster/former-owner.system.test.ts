@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest';
-import type { LtsError } from '../../../shared/errors/lts-error.js';
-import { Office } from '../../harness/played/office.js';
+import type { LtsError } from '../../../shared/errors/lts-error.ts';
+import { Office } from '../../harness/played/office.ts';
 
 const fencesPerEpoch = 2 ** 32;
 

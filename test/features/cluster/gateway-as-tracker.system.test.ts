@@ -1,10 +1,10 @@
 // System parts: none.
 import { expect, it } from 'vitest';
-import { TaskTracker } from '../../../services/task-tracker/index.js';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { lastingPort } from '../../kit/ports.js';
-import { ownServices } from '../../harness/cluster/own-services.js';
+import { TaskTracker } from '../../../services/task-tracker/index.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { ownServices } from '../../harness/cluster/own-services.ts';
 
 it('a gateway that is given its own port as a tracker keeps its stored jobs until that is corrected', async (test) => {
   const { start } = ownServices(test);

@@ -4,16 +4,16 @@ import { type AddressInfo, connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { ClusterWatcher } from '../../../shared/discovery/cluster-watcher.js';
-import { silentLogger } from '../../../shared/log/logger.js';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { type Postgres, postgresPrograms } from '../../kit/postgres.js';
-import { TcpProxy } from '../../kit/tcp-proxy.js';
-import { Cluster, type ClusterOptions, type Tracker } from '../../harness/cluster/cluster.js';
-import { conclude } from '../../harness/cluster/conclude.js';
-import { Load } from '../../harness/cluster/load.js';
-import { ReplicaPair, runSql } from '../../kit/replica-pair.js';
+import { ClusterWatcher } from '../../../shared/discovery/cluster-watcher.ts';
+import { silentLogger } from '../../../shared/log/logger.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { type Postgres, postgresPrograms } from '../../kit/postgres.ts';
+import { TcpProxy } from '../../kit/tcp-proxy.ts';
+import { Cluster, type ClusterOptions, type Tracker } from '../../harness/cluster/cluster.ts';
+import { conclude } from '../../harness/cluster/conclude.ts';
+import { Load } from '../../harness/cluster/load.ts';
+import { ReplicaPair, runSql } from '../../kit/replica-pair.ts';
 
 const groups = ['g1', 'g2', 'g3', 'g4', 'g5', 'g6'];
 /** The first byte of a TLS handshake. */

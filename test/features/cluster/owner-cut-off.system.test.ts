@@ -1,13 +1,13 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { newId } from '../../../services/job-client/index.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { epochOf, record } from '../../checker/history.js';
-import { eventually } from '../../kit/eventually.js';
-import { Cluster, group } from '../../harness/cluster/cluster.js';
-import { conclude } from '../../harness/cluster/conclude.js';
-import { DirectClient } from '../../harness/cluster/direct-client.js';
-import { Load } from '../../harness/cluster/load.js';
+import { newId } from '../../../services/job-client/index.ts';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { epochOf, record } from '../../checker/history.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { Cluster, group } from '../../harness/cluster/cluster.ts';
+import { conclude } from '../../harness/cluster/conclude.ts';
+import { DirectClient } from '../../harness/cluster/direct-client.ts';
+import { Load } from '../../harness/cluster/load.ts';
 
 describe('the owner is cut off from ZooKeeper, but not from the store', () => {
   let cluster: Cluster;

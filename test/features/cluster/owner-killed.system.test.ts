@@ -1,10 +1,10 @@
 // System parts: java, zookeeper.
 import { afterEach, describe, expect, it } from 'vitest';
-import { epochOf } from '../../checker/history.js';
-import { eventually } from '../../kit/eventually.js';
-import { Cluster } from '../../harness/cluster/cluster.js';
-import { conclude } from '../../harness/cluster/conclude.js';
-import { Load } from '../../harness/cluster/load.js';
+import { epochOf } from '../../checker/history.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { Cluster } from '../../harness/cluster/cluster.ts';
+import { conclude } from '../../harness/cluster/conclude.ts';
+import { Load } from '../../harness/cluster/load.ts';
 
 describe('the owner is killed under load', () => {
   let cluster: Cluster;

@@ -1,11 +1,11 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import type { Violation } from '../../checker/check-history.js';
-import { epochOf } from '../../checker/history.js';
-import { eventually } from '../../kit/eventually.js';
-import { Cluster, type Tracker } from '../../harness/cluster/cluster.js';
-import { conclude } from '../../harness/cluster/conclude.js';
-import { Load } from '../../harness/cluster/load.js';
-import { pauseAt } from './write-lock.js';
+import type { Violation } from '../../checker/check-history.ts';
+import { epochOf } from '../../checker/history.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { Cluster, type Tracker } from '../../harness/cluster/cluster.ts';
+import { conclude } from '../../harness/cluster/conclude.ts';
+import { Load } from '../../harness/cluster/load.ts';
+import { pauseAt } from './write-lock.ts';
 
 describe('the owner is paused inside a transaction for longer than its session', () => {
   let cluster: Cluster;

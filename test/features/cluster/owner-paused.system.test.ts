@@ -1,15 +1,15 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { newId } from '../../../services/job-client/index.js';
-import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { epochOf } from '../../checker/history.js';
-import { eventually } from '../../kit/eventually.js';
-import type { Admin } from '../../harness/cluster/admin.js';
-import { Cluster, group } from '../../harness/cluster/cluster.js';
-import { conclude, readStore } from '../../harness/cluster/conclude.js';
-import { DirectClient } from '../../harness/cluster/direct-client.js';
-import { Load } from '../../harness/cluster/load.js';
-import { pauseAt } from './write-lock.js';
+import { newId } from '../../../services/job-client/index.ts';
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { epochOf } from '../../checker/history.ts';
+import { eventually } from '../../kit/eventually.ts';
+import type { Admin } from '../../harness/cluster/admin.ts';
+import { Cluster, group } from '../../harness/cluster/cluster.ts';
+import { conclude, readStore } from '../../harness/cluster/conclude.ts';
+import { DirectClient } from '../../harness/cluster/direct-client.ts';
+import { Load } from '../../harness/cluster/load.ts';
+import { pauseAt } from './write-lock.ts';
 
 /** Reads all attempts that were started under an epoch. */
 async function attemptsOf(admin: Admin, epoch: number): Promise<string[]> {

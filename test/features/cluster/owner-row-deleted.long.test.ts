@@ -2,12 +2,12 @@ import { join } from 'node:path';
 import Database from 'better-sqlite3';
 import pg from 'pg';
 import { afterEach, describe, expect, it } from 'vitest';
-import { partitionOf } from '../../../shared/partition.js';
-import { eventually } from '../../kit/eventually.js';
-import { Cluster, group } from '../../harness/cluster/cluster.js';
-import { conclude } from '../../harness/cluster/conclude.js';
-import { DirectClient } from '../../harness/cluster/direct-client.js';
-import { Load } from '../../harness/cluster/load.js';
+import { partitionOf } from '../../../shared/partition.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { Cluster, group } from '../../harness/cluster/cluster.ts';
+import { conclude } from '../../harness/cluster/conclude.ts';
+import { DirectClient } from '../../harness/cluster/direct-client.ts';
+import { Load } from '../../harness/cluster/load.ts';
 
 describe('somebody deletes the row with the owner of a partition', () => {
   let cluster: Cluster;

@@ -1,12 +1,12 @@
 import { afterEach, expect, it } from 'vitest';
-import { systemClock } from '../../../shared/time/clock.js';
-import { startNoticeReceiver } from '../../kit/channels/notice-receiver.js';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { sized } from '../../kit/sized.js';
-import { Cluster, sessionMs } from '../../harness/cluster/cluster.js';
-import { conclude } from '../../harness/cluster/conclude.js';
-import { Load } from '../../harness/cluster/load.js';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { startNoticeReceiver } from '../../kit/channels/notice-receiver.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { sized } from '../../kit/sized.ts';
+import { Cluster, sessionMs } from '../../harness/cluster/cluster.ts';
+import { conclude } from '../../harness/cluster/conclude.ts';
+import { Load } from '../../harness/cluster/load.ts';
 
 let cluster: Cluster;
 let load: Load;

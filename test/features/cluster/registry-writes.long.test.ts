@@ -1,7 +1,7 @@
 import { afterEach, expect, it } from 'vitest';
-import { JobClient } from '../../../services/job-client/index.js';
-import { eventually } from '../../kit/eventually.js';
-import { Cluster, group } from '../../harness/cluster/cluster.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { Cluster, group } from '../../harness/cluster/cluster.ts';
 
 const jobs = 100_000;
 const batch = 500;

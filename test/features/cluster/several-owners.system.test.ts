@@ -1,10 +1,10 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { systemClock } from '../../../shared/time/clock.js';
-import { eventually } from '../../kit/eventually.js';
-import { sized } from '../../kit/sized.js';
-import { Cluster } from '../../harness/cluster/cluster.js';
-import { conclude } from '../../harness/cluster/conclude.js';
-import { Load } from '../../harness/cluster/load.js';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { sized } from '../../kit/sized.ts';
+import { Cluster } from '../../harness/cluster/cluster.ts';
+import { conclude } from '../../harness/cluster/conclude.ts';
+import { Load } from '../../harness/cluster/load.ts';
 
 const groups = Array.from({ length: 16 }, (_, i) => `group-${i + 1}`);
 /** Jobs a second of all groups together. */

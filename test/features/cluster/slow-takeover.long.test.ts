@@ -2,10 +2,10 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { JobClient } from '../../../services/job-client/index.js';
-import { eventually } from '../../kit/eventually.js';
-import { ZooKeeperServer } from '../../kit/zookeeper.js';
-import { ownServices } from '../../harness/cluster/own-services.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { ZooKeeperServer } from '../../kit/zookeeper.ts';
+import { ownServices } from '../../harness/cluster/own-services.ts';
 
 const runners = `import { appendFileSync, existsSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';

@@ -1,11 +1,11 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { sized } from '../../kit/sized.js';
-import { TcpProxy } from '../../kit/tcp-proxy.js';
-import { Cluster, type ClusterOptions, type Tracker } from '../../harness/cluster/cluster.js';
-import { conclude } from '../../harness/cluster/conclude.js';
-import { Load } from '../../harness/cluster/load.js';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { sized } from '../../kit/sized.ts';
+import { TcpProxy } from '../../kit/tcp-proxy.ts';
+import { Cluster, type ClusterOptions, type Tracker } from '../../harness/cluster/cluster.ts';
+import { conclude } from '../../harness/cluster/conclude.ts';
+import { Load } from '../../harness/cluster/load.ts';
 
 const groups = ['g1', 'g2', 'g3', 'g4', 'g5', 'g6'];
 

@@ -1,8 +1,8 @@
 import { afterEach, expect, it } from 'vitest';
-import { eventually } from '../../kit/eventually.js';
-import { type Postgres, startPostgres } from '../../kit/postgres.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { Admin } from '../../harness/cluster/admin.js';
+import { eventually } from '../../kit/eventually.ts';
+import { type Postgres, startPostgres } from '../../kit/postgres.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { Admin } from '../../harness/cluster/admin.ts';
 
 const partitions = 64;
 let postgres: Postgres;

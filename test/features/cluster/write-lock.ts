@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { eventually } from '../../kit/eventually.js';
-import type { Cluster, Tracker } from '../../harness/cluster/cluster.js';
+import { eventually } from '../../kit/eventually.ts';
+import type { Cluster, Tracker } from '../../harness/cluster/cluster.ts';
 
 /** The byte of the -shm file that a writer of a WAL database locks. */
 const writeLockByte = 120;

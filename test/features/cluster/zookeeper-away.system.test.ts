@@ -1,10 +1,10 @@
 // System parts: java, zookeeper.
 import { afterEach, describe, expect, it } from 'vitest';
-import { eventually } from '../../kit/eventually.js';
-import { Cluster, sessionMs } from '../../harness/cluster/cluster.js';
-import { conclude } from '../../harness/cluster/conclude.js';
-import { Load } from '../../harness/cluster/load.js';
-import { systemClock } from '../../../shared/time/clock.js';
+import { eventually } from '../../kit/eventually.ts';
+import { Cluster, sessionMs } from '../../harness/cluster/cluster.ts';
+import { conclude } from '../../harness/cluster/conclude.ts';
+import { Load } from '../../harness/cluster/load.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
 
 describe('ZooKeeper is killed under load', () => {
   let cluster: Cluster;

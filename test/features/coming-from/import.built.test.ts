@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { lts } from '../../kit/lts.js';
-import { sourcePath } from '../../harness/import/sources.js';
+import { lts } from '../../kit/lts.ts';
+import { sourcePath } from '../../harness/import/sources.ts';
 
 it('prints the jobs of a dump without a server, with comments, a report and an exit code for what is left out', async () => {
   const { code, out, err } = await lts(['import', 'xxl-job', sourcePath('xxl-job.sql'), '--zone', 'GMT+08:00']);

@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
-import { eventually } from '../../kit/eventually.js';
-import { type Ended, lts } from '../../kit/lts.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { sourcePath, sources } from '../../harness/import/sources.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { type Ended, lts } from '../../kit/lts.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { sourcePath, sources } from '../../harness/import/sources.ts';
 
 // The real commands against a real tracker.
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { readJobData } from '../../../services/cli/commands/import/quartz-job-data.js';
+import { readJobData } from '../../../services/cli/commands/import/quartz-job-data.ts';
 
 // Java's ObjectOutputStream wrote both streams. Each has a map with one object under the key TASK.
 const withPlainFields =

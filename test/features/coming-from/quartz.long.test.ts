@@ -5,14 +5,14 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
-import { jobFromRecord } from '../../../services/cli/job-input/job-from-record.js';
-import type { NewJob } from '../../../services/job-client/index.js';
-import type { RunnerContext } from '../../../services/task-tracker/index.js';
-import { formatInstant } from '../../../shared/schedule/instant.js';
-import { javaApplication } from '../../kit/java-application.js';
-import { lts } from '../../kit/lts.js';
-import { played } from '../../kit/played.js';
-import { postgresPrograms, startPostgres } from '../../kit/postgres.js';
+import { jobFromRecord } from '../../../services/cli/job-input/job-from-record.ts';
+import type { NewJob } from '../../../services/job-client/index.ts';
+import type { RunnerContext } from '../../../services/task-tracker/index.ts';
+import { formatInstant } from '../../../shared/schedule/instant.ts';
+import { javaApplication } from '../../kit/java-application.ts';
+import { lts } from '../../kit/lts.ts';
+import { played } from '../../kit/played.ts';
+import { postgresPrograms, startPostgres } from '../../kit/postgres.ts';
 
 const run = promisify(execFile);
 const libraries = [

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { elasticJobEntries } from '../../../services/cli/commands/import/elasticjob.js';
+import { elasticJobEntries } from '../../../services/cli/commands/import/elasticjob.ts';
 
 /** Imports the first of these files. Returns the class and the hour of each job, or why it is left out. */
 async function imported(files: Record<string, string>, profile?: string[]): Promise<string[]> {

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { afterAll, describe, expect, it } from 'vitest';
-import { readTables } from '../../../services/cli/commands/import/tables/read-tables.js';
-import { readSqlDump } from '../../../services/cli/commands/import/tables/sql-dump.js';
-import { Tables, type TableSpec } from '../../../services/cli/commands/import/tables/tables.js';
-import { sourcePath } from '../../harness/import/sources.js';
+import { readTables } from '../../../services/cli/commands/import/tables/read-tables.ts';
+import { readSqlDump } from '../../../services/cli/commands/import/tables/sql-dump.ts';
+import { Tables, type TableSpec } from '../../../services/cli/commands/import/tables/tables.ts';
+import { sourcePath } from '../../harness/import/sources.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lts-tables-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -1,10 +1,10 @@
 /** A page has one button and a menu, and the page of a step repairs its workflow. */
 import { beforeAll, expect, it } from 'vitest';
-import type { Instance } from '../../../services/job-client/index.js';
-import { button, choose, confirm, focused } from '../../harness/console/desk.js';
-import { nameOf, open, page, shows, suite, useDeskPage, yearly } from '../../harness/console/desk-page.js';
-import { faultsOf } from '../../harness/console/page-faults.js';
-import { eventually } from '../../kit/eventually.js';
+import type { Instance } from '../../../services/job-client/index.ts';
+import { button, choose, confirm, focused } from '../../harness/console/desk.ts';
+import { nameOf, open, page, shows, suite, useDeskPage, yearly } from '../../harness/console/desk-page.ts';
+import { faultsOf } from '../../harness/console/page-faults.ts';
+import { eventually } from '../../kit/eventually.ts';
 
 useDeskPage();
 

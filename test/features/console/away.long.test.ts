@@ -2,15 +2,15 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
-import { post, startConsole } from '../../bench/console/start-console.js';
-import { startTrackers } from '../../bench/ours/servers.js';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { serveNginx } from '../../kit/nginx.js';
-import { lastingPort } from '../../kit/ports.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { listPages, openPage, startBrowser, type WatchedPage } from '../../harness/console/browser.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { post, startConsole } from '../../bench/console/start-console.ts';
+import { startTrackers } from '../../bench/ours/servers.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { serveNginx } from '../../kit/nginx.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { listPages, openPage, startBrowser, type WatchedPage } from '../../harness/console/browser.ts';
 
 /** Starts services that end with the test. */
 function start(words: readonly string[]): ServiceProcess {

@@ -2,10 +2,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { systemClock } from '../../../shared/time/clock.js';
-import { post } from '../../bench/console/start-console.js';
-import { desk, nameOf, open, page, shows, suite, useDeskPage, yearly } from '../../harness/console/desk-page.js';
-import { button, choose, confirm, fill } from '../../harness/console/desk.js';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { post } from '../../bench/console/start-console.ts';
+import { desk, nameOf, open, page, shows, suite, useDeskPage, yearly } from '../../harness/console/desk-page.ts';
+import { button, choose, confirm, fill } from '../../harness/console/desk.ts';
 
 useDeskPage();
 

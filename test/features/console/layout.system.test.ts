@@ -1,13 +1,13 @@
 /** The grid with its panel and tabs, the waterfall of a durable run, labels in place of sentences, and sorted lists. */
 import type { Locator } from 'playwright-core';
 import { beforeAll, expect, it } from 'vitest';
-import { durable, type Runner } from '../../../services/task-tracker/index.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { post } from '../../bench/console/start-console.js';
-import { button, confirm, focused } from '../../harness/console/desk.js';
-import { desk, open, page, shows, suite, useDeskPage, yearly } from '../../harness/console/desk-page.js';
-import { faultsOf } from '../../harness/console/page-faults.js';
-import { eventually } from '../../kit/eventually.js';
+import { durable, type Runner } from '../../../services/task-tracker/index.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { post } from '../../bench/console/start-console.ts';
+import { button, confirm, focused } from '../../harness/console/desk.ts';
+import { desk, open, page, shows, suite, useDeskPage, yearly } from '../../harness/console/desk-page.ts';
+import { faultsOf } from '../../harness/console/page-faults.ts';
+import { eventually } from '../../kit/eventually.ts';
 
 useDeskPage();
 

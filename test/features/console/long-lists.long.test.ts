@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { post } from '../../bench/console/start-console.js';
-import { LightWorker } from '../../bench/ours/light-worker.js';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { openPage, startBrowser } from '../../harness/console/browser.js';
-import { type ConsoleCluster, startEmptyCluster } from '../../harness/console/clusters.js';
+import { post } from '../../bench/console/start-console.ts';
+import { LightWorker } from '../../bench/ours/light-worker.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { openPage, startBrowser } from '../../harness/console/browser.ts';
+import { type ConsoleCluster, startEmptyCluster } from '../../harness/console/clusters.ts';
 
 let cluster: ConsoleCluster;
 let browser: Browser;

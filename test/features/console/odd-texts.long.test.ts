@@ -3,14 +3,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { DoNotRetry, type Runners, TaskTracker } from '../../../services/task-tracker/index.js';
-import { packageRoot } from '../../../shared/package-root.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { post } from '../../bench/console/start-console.js';
-import { LightWorker } from '../../bench/ours/light-worker.js';
-import { eventually } from '../../kit/eventually.js';
-import { listPages, openPage, startBrowser, usualView } from '../../harness/console/browser.js';
-import { type ConsoleCluster, startEmptyCluster } from '../../harness/console/clusters.js';
+import { DoNotRetry, type Runners, TaskTracker } from '../../../services/task-tracker/index.ts';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { post } from '../../bench/console/start-console.ts';
+import { LightWorker } from '../../bench/ours/light-worker.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { listPages, openPage, startBrowser, usualView } from '../../harness/console/browser.ts';
+import { type ConsoleCluster, startEmptyCluster } from '../../harness/console/clusters.ts';
 
 /** Breaks a page that takes it for anything but text, or that has no room for a long word. */
 const odd = '</script><img src=x>"\'&${1}{{2}}%\u202Eevil\u0007'.padEnd(120, 'W');

@@ -3,14 +3,14 @@ import { join } from 'node:path';
 import { parse } from 'csv-parse/sync';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { startNoticeReceiver } from '../../kit/channels/notice-receiver.js';
-import { eventually } from '../../kit/eventually.js';
-import { sized } from '../../kit/sized.js';
-import { openPage, startBrowser, type WatchedPage } from '../../harness/console/browser.js';
-import { choose } from '../../harness/console/desk.js';
-import { type ConsoleCluster, startSampleCluster } from '../../harness/console/clusters.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { startNoticeReceiver } from '../../kit/channels/notice-receiver.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { sized } from '../../kit/sized.ts';
+import { openPage, startBrowser, type WatchedPage } from '../../harness/console/browser.ts';
+import { choose } from '../../harness/console/desk.ts';
+import { type ConsoleCluster, startSampleCluster } from '../../harness/console/clusters.ts';
 
 /** Maximum compressed size of a page's first load. */
 const maxFirstLoadBytes = 60 * 1024;

@@ -2,10 +2,10 @@ import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { systemClock } from '../../../shared/time/clock.js';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { ServiceProcess } from '../../kit/service-process.js';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
 
 /** The sample plays two days before it serves. */
 const historyTimeoutMs = 900_000;

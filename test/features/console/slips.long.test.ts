@@ -1,11 +1,11 @@
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { systemClock } from '../../../shared/time/clock.js';
-import { post } from '../../bench/console/start-console.js';
-import { eventually } from '../../kit/eventually.js';
-import { openPage, startBrowser } from '../../harness/console/browser.js';
-import { fill } from '../../harness/console/desk.js';
-import { type ConsoleCluster, startSampleCluster } from '../../harness/console/clusters.js';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { post } from '../../bench/console/start-console.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { openPage, startBrowser } from '../../harness/console/browser.ts';
+import { fill } from '../../harness/console/desk.ts';
+import { type ConsoleCluster, startSampleCluster } from '../../harness/console/clusters.ts';
 
 let cluster: ConsoleCluster;
 let browser: Browser;

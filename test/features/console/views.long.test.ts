@@ -1,14 +1,14 @@
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { post } from '../../bench/console/start-console.js';
-import { type NoticeReceiverFixture, startNoticeReceiver } from '../../kit/channels/notice-receiver.js';
-import { eventually } from '../../kit/eventually.js';
-import { listPages, openPage, startBrowser } from '../../harness/console/browser.js';
-import { faultsOf } from '../../harness/console/page-faults.js';
-import { type ConsoleCluster, startEmptyCluster, startSampleCluster } from '../../harness/console/clusters.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { post } from '../../bench/console/start-console.ts';
+import { type NoticeReceiverFixture, startNoticeReceiver } from '../../kit/channels/notice-receiver.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { listPages, openPage, startBrowser } from '../../harness/console/browser.ts';
+import { faultsOf } from '../../harness/console/page-faults.ts';
+import { type ConsoleCluster, startEmptyCluster, startSampleCluster } from '../../harness/console/clusters.ts';
 
 /** Where a picture of each page in each view is kept. */
 const pictures = join(packageRoot, 'dist/pictures');

@@ -1,9 +1,9 @@
 // Writes the pictures of docs/guides/console.md: node dist/test/features/console/write-pictures.js
 import { join } from 'node:path';
-import { packageRoot } from '../../../shared/package-root.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { openPage, startBrowser, usualView } from '../../harness/console/browser.js';
-import { startSampleCluster } from '../../harness/console/clusters.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { openPage, startBrowser, usualView } from '../../harness/console/browser.ts';
+import { startSampleCluster } from '../../harness/console/clusters.ts';
 
 const cluster = await startSampleCluster();
 const browser = await startBrowser();

@@ -2,14 +2,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { startMembers } from '../../../services/embedded/members.js';
-import { configOf } from '../../../services/embedded/settings.js';
-import { startJobTracker } from '../../../services/job-tracker/app.js';
-import { jobTrackerSettings } from '../../../services/job-tracker/config.js';
-import { settingsFor } from '../../../services/standalone/config.js';
-import { loggerOf } from '../../../shared/log/logger.js';
-import { Started } from '../../../shared/started.js';
-import { eventually } from '../../kit/eventually.js';
+import { startMembers } from '../../../services/embedded/members.ts';
+import { configOf } from '../../../services/embedded/settings.ts';
+import { startJobTracker } from '../../../services/job-tracker/app.ts';
+import { jobTrackerSettings } from '../../../services/job-tracker/config.ts';
+import { settingsFor } from '../../../services/standalone/config.ts';
+import { loggerOf } from '../../../shared/log/logger.ts';
+import { Started } from '../../../shared/started.ts';
+import { eventually } from '../../kit/eventually.ts';
 
 // A test scheduler cannot show this: it looks for failures before it moves the time.
 it('a failure gets its handler although the new entry changes before the tracker has looked for failures', async () => {

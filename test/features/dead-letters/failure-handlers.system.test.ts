@@ -2,10 +2,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Failure, jobType } from '../../../services/task-tracker/job-type.js';
-import { eventually } from '../../kit/eventually.js';
-import { storesFor } from '../../kit/sized.js';
-import { group, Suite } from '../../harness/one-process/suite.js';
+import { type Failure, jobType } from '../../../services/task-tracker/job-type.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { storesFor } from '../../kit/sized.ts';
+import { group, Suite } from '../../harness/one-process/suite.ts';
 
 describe.each(storesFor('postgres'))('failure handlers on %s', (store) => {
   const suite = new Suite();

@@ -1,9 +1,9 @@
 // System parts: none.
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { DoNotRetry, type Runner } from '../../../services/task-tracker/index.js';
-import { eventually } from '../../kit/eventually.js';
-import { lts as runCommand } from '../../kit/lts.js';
-import { Suite } from '../../harness/one-process/suite.js';
+import { DoNotRetry, type Runner } from '../../../services/task-tracker/index.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lts as runCommand } from '../../kit/lts.ts';
+import { Suite } from '../../harness/one-process/suite.ts';
 
 const suite = new Suite();
 const faults = new Set(['mail is down', 'disk is full', 'card is invalid']);

@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { parse, parseAllDocuments } from 'yaml';
-import { packageRoot } from '../../../shared/package-root.js';
-import { systemPart } from '../../kit/system-parts.js';
-import { deployText, type Manifest } from '../../harness/deploy/deploy-files.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { systemPart } from '../../kit/system-parts.ts';
+import { deployText, type Manifest } from '../../harness/deploy/deploy-files.ts';
 
 export const chartFolder: string = join(packageRoot, 'deploy/chart');
 

@@ -1,12 +1,12 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { JobClient } from '../../../services/job-client/index.js';
-import { Admin } from '../../harness/cluster/admin.js';
-import { eventually } from '../../kit/eventually.js';
-import { administer } from '../../kit/password-postgres.js';
-import { postgresPrograms } from '../../kit/postgres.js';
-import { ComposeHost } from '../../harness/deploy/compose-host.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { Admin } from '../../harness/cluster/admin.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { administer } from '../../kit/password-postgres.ts';
+import { postgresPrograms } from '../../kit/postgres.ts';
+import { ComposeHost } from '../../harness/deploy/compose-host.ts';
 
 // Tests the commands, settings, health checks, order and stop times of the Compose files without containers.
 

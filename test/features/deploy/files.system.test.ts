@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { Ajv } from 'ajv';
 import { validate as lintDockerfile } from 'dockerfile-utils';
 import { describe, expect, it } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
-import { version } from '../../../shared/version.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { version } from '../../../shared/version.ts';
 import {
   composeFiles,
   deployText,
@@ -17,7 +17,7 @@ import {
   secondsOf,
   withAccess,
   withMetrics,
-} from '../../harness/deploy/deploy-files.js';
+} from '../../harness/deploy/deploy-files.ts';
 
 describe('Dockerfile', () => {
   const image = readImage();

@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { cpSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
-import { eventually } from '../../kit/eventually.js';
-import { systemPart } from '../../kit/system-parts.js';
-import { runTool } from './tools/run-tool.js';
-import { testFolder } from './tools/test-folder.js';
+import { eventually } from '../../kit/eventually.ts';
+import { systemPart } from '../../kit/system-parts.ts';
+import { runTool } from './tools/run-tool.ts';
+import { testFolder } from './tools/test-folder.ts';
 
 /** Copies the running Node.js into the layout of a build from nodejs.org, with this licence or without that file. */
 export function copyOfNode(licence?: string): string {

@@ -2,15 +2,15 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { checkHealth } from '../../../shared/grpc/health-client.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { Admin } from '../../harness/cluster/admin.js';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { lastingPort } from '../../kit/ports.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { ZooKeeperServer } from '../../kit/zookeeper.js';
-import { readManifests } from '../../harness/deploy/deploy-files.js';
+import { checkHealth } from '../../../shared/grpc/health-client.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { Admin } from '../../harness/cluster/admin.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { ZooKeeperServer } from '../../kit/zookeeper.ts';
+import { readManifests } from '../../harness/deploy/deploy-files.ts';
 
 interface Workload {
   template: { spec: { containers: { readinessProbe: { httpGet: { path: string } } }[] } };

@@ -2,10 +2,10 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { expect, it } from 'vitest';
-import { version } from '../../../shared/version.js';
-import { copyOfNode, expectWorkingServer, packServer } from './packed-server.js';
-import { runTool } from './tools/run-tool.js';
-import { testFolder } from './tools/test-folder.js';
+import { version } from '../../../shared/version.ts';
+import { copyOfNode, expectWorkingServer, packServer } from './packed-server.ts';
+import { runTool } from './tools/run-tool.ts';
+import { testFolder } from './tools/test-folder.ts';
 
 it('the archive runs a job outside the checkout, without Node.js on the PATH', async () => {
   const { archive } = await packServer(copyOfNode());

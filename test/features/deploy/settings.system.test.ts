@@ -1,11 +1,11 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { serviceCommands } from '../../../services/cli/commands/service/commands.js';
-import { settingsOf } from '../../../services/cli/commands/service/serve.js';
-import { loadSettings } from '../../../shared/config/load-settings.js';
-import type { Settings } from '../../../shared/config/settings.js';
-import { packageRoot } from '../../../shared/package-root.js';
+import { serviceCommands } from '../../../services/cli/commands/service/commands.ts';
+import { settingsOf } from '../../../services/cli/commands/service/serve.ts';
+import { loadSettings } from '../../../shared/config/load-settings.ts';
+import type { Settings } from '../../../shared/config/settings.ts';
+import { packageRoot } from '../../../shared/package-root.ts';
 import {
   composeFiles,
   deployText,
@@ -15,7 +15,7 @@ import {
   readImage,
   readManifests,
   readPodSettings,
-} from '../../harness/deploy/deploy-files.js';
+} from '../../harness/deploy/deploy-files.ts';
 
 interface Container {
   args: string[];

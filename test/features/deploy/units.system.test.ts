@@ -2,8 +2,8 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
-import { systemPart } from '../../kit/system-parts.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { systemPart } from '../../kit/system-parts.ts';
 
 /**
  * Returns the complaints of systemd about the unit, or ''. Replaces programs and files that this machine does not have.

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { durable, type DurableContext, type RunnerContext } from '../../../services/task-tracker/index.js';
-import { isId } from '../../../shared/ids.js';
-import { eventually } from '../../kit/eventually.js';
-import { type Call, job, saga, task } from './saga.js';
-import { scene } from '../../harness/played/scene.js';
+import { durable, type DurableContext, type RunnerContext } from '../../../services/task-tracker/index.ts';
+import { isId } from '../../../shared/ids.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { type Call, job, saga, task } from './saga.ts';
+import { scene } from '../../harness/played/scene.ts';
 
 it.each(['before the run', 'during a step'])('no charge follows a withdrawal %s', async (when) => {
   const { lts, effects, submit } = await scene((done) => ({

@@ -3,11 +3,11 @@ import { Readable } from 'node:stream';
 import { setTimeout } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
-import type { JobInput } from '../../../services/job-client/index.js';
-import { durable, Outcome, RetryLater } from '../../../services/task-tracker/index.js';
-import { jobType } from '../../../services/task-tracker/job-type.js';
-import { saga, task } from './saga.js';
-import { scene } from '../../harness/played/scene.js';
+import type { JobInput } from '../../../services/job-client/index.ts';
+import { durable, Outcome, RetryLater } from '../../../services/task-tracker/index.ts';
+import { jobType } from '../../../services/task-tracker/job-type.ts';
+import { saga, task } from './saga.ts';
+import { scene } from '../../harness/played/scene.ts';
 
 const part = (name: string, type = 'default'): { name: string; type: string; payload: string }[] => [
   { name, type, payload: name },

@@ -1,7 +1,7 @@
 /** Console and command show a long durable run, and send it what it waits for. */
 import { expect, it } from 'vitest';
-import { durable } from '../../../services/task-tracker/index.js';
-import { open, page, shows, suite, useDeskPage } from '../../harness/console/desk-page.js';
+import { durable } from '../../../services/task-tracker/index.ts';
+import { open, page, shows, suite, useDeskPage } from '../../harness/console/desk-page.ts';
 
 useDeskPage();
 

@@ -2,13 +2,13 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { readJournal } from '../../../shared/workflow/journal.js';
-import { buildTimeoutMs, compileJava, javaWith } from '../../harness/libraries/jars.js';
-import { Program, python } from '../../harness/libraries/programs.js';
-import { stateOf, Suite } from '../../harness/one-process/suite.js';
-import { eventually } from '../../kit/eventually.js';
-import { go } from '../../kit/go.js';
-import { blocksOf } from '../../rules/blocks.js';
+import { readJournal } from '../../../shared/workflow/journal.ts';
+import { buildTimeoutMs, compileJava, javaWith } from '../../harness/libraries/jars.ts';
+import { Program, python } from '../../harness/libraries/programs.ts';
+import { stateOf, Suite } from '../../harness/one-process/suite.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { go } from '../../kit/go.ts';
+import { blocksOf } from '../../rules/blocks.ts';
 
 const suite = new Suite();
 beforeAll(() => suite.start('sqlite', { hasConsole: true }));

@@ -1,8 +1,8 @@
 /** Durable runs whose journals have chunks, and their limits. */
 import { expect, it } from 'vitest';
-import { runOnce } from '../../../services/embedded/testing.js';
-import { durable, type DurableContext, type StepFailed } from '../../../services/task-tracker/index.js';
-import { job, saga, task } from './saga.js';
+import { runOnce } from '../../../services/embedded/testing.ts';
+import { durable, type DurableContext, type StepFailed } from '../../../services/task-tracker/index.ts';
+import { job, saga, task } from './saga.ts';
 
 /** A text whose JSON has exactly 1 MiB. */
 const largest = 'x'.repeat(1024 * 1024 - 2);

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { durable, type DurableContext, type ReceivedMessage } from '../../../services/task-tracker/index.js';
-import { eventually } from '../../kit/eventually.js';
-import { type Call, job, saga, task } from './saga.js';
-import { scene, step as flowStep } from '../../harness/played/scene.js';
+import { durable, type DurableContext, type ReceivedMessage } from '../../../services/task-tracker/index.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { type Call, job, saga, task } from './saga.ts';
+import { scene, step as flowStep } from '../../harness/played/scene.ts';
 
 async function cart({ receive }: DurableContext, call: Call): Promise<void> {
   for (let n = 0; ; n++) {

@@ -1,10 +1,10 @@
 import { Client } from '@grpc/grpc-js';
 import { expect, it } from 'vitest';
-import { durable, Outcome, RetryLater } from '../../../services/task-tracker/index.js';
-import { openClient } from '../../../shared/grpc/channel.js';
-import { answerOf, startCall } from '../../../shared/grpc/unary-call.js';
-import { saga, task } from './saga.js';
-import { type Flow, type Scene, scene, step } from '../../harness/played/scene.js';
+import { durable, Outcome, RetryLater } from '../../../services/task-tracker/index.ts';
+import { openClient } from '../../../shared/grpc/channel.ts';
+import { answerOf, startCall } from '../../../shared/grpc/unary-call.ts';
+import { saga, task } from './saga.ts';
+import { type Flow, type Scene, scene, step } from '../../harness/played/scene.ts';
 
 /** A scene whose runner `bill` charges its payload, and then fails at the mail. */
 async function billing(): Promise<Scene> {

@@ -7,10 +7,10 @@ import {
   Outcome,
   type Runner,
   withHooks,
-} from '../../../services/task-tracker/index.js';
-import { jobType } from '../../../services/task-tracker/job-type.js';
-import { type Call, job, saga, task } from './saga.js';
-import { scene } from '../../harness/played/scene.js';
+} from '../../../services/task-tracker/index.ts';
+import { jobType } from '../../../services/task-tracker/job-type.ts';
+import { type Call, job, saga, task } from './saga.ts';
+import { scene } from '../../harness/played/scene.ts';
 
 describe.each<[string, (context: DurableContext) => Promise<unknown>]>([
   ['a timeout', ({ waitFor }) => waitFor('offer', ['accepted'], '1d')],

@@ -5,8 +5,8 @@
 import { Session } from 'node:inspector/promises';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import type * as Testing from '../../../services/embedded/testing.js';
-import { packageRoot } from '../../../shared/package-root.js';
+import type * as Testing from '../../../services/embedded/testing.ts';
+import { packageRoot } from '../../../shared/package-root.ts';
 
 const jobs = 200;
 const dist = `${pathToFileURL(resolve(process.argv[2] ?? packageRoot, 'dist')).href}/`;

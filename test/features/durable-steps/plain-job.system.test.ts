@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
+import { packageRoot } from '../../../shared/package-root.ts';
 
 it('a plain job runs no code for durable steps, replay or reruns', async () => {
   const { stdout } = await promisify(execFile)(process.execPath, [

@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
+import { packageRoot } from '../../../shared/package-root.ts';
 
 // Node.js makes a promise the resource of its continuation only while promise hooks are on.
 const program = `

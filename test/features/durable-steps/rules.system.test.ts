@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { setTimeout } from 'node:timers/promises';
 import { describe, expect, expectTypeOf, it, onTestFinished, vi } from 'vitest';
 import { z } from 'zod';
-import { runOnce } from '../../../services/embedded/testing.js';
+import { runOnce } from '../../../services/embedded/testing.ts';
 import {
   DoNotRetry,
   durable,
@@ -11,11 +11,11 @@ import {
   Postpone,
   type RunnerContext,
   StepFailed,
-} from '../../../services/task-tracker/index.js';
-import { JobContext } from '../../../services/task-tracker/run/job-context.js';
-import { jobType } from '../../../services/task-tracker/job-type.js';
-import { eventually } from '../../kit/eventually.js';
-import { type Call, job, saga, task } from './saga.js';
+} from '../../../services/task-tracker/index.ts';
+import { JobContext } from '../../../services/task-tracker/run/job-context.ts';
+import { jobType } from '../../../services/task-tracker/job-type.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { type Call, job, saga, task } from './saga.ts';
 
 async function order({ waitFor, sleep }: DurableContext, call: Call): Promise<void> {
   await call('charge');

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import type { PlayedScheduler } from '../../../services/embedded/test-scheduler.js';
-import { durable, type DurableContext } from '../../../services/task-tracker/index.js';
-import { played } from '../../kit/played.js';
+import type { PlayedScheduler } from '../../../services/embedded/test-scheduler.ts';
+import { durable, type DurableContext } from '../../../services/task-tracker/index.ts';
+import { played } from '../../kit/played.ts';
 
 type Note = (name: string) => Promise<unknown>;
 

@@ -1,5 +1,5 @@
-import { durable, type DurableContext, type StepContext } from '../../../services/task-tracker/index.js';
-import { type Scene, scene } from '../../harness/played/scene.js';
+import { durable, type DurableContext, type StepContext } from '../../../services/task-tracker/index.ts';
+import { type Scene, scene } from '../../harness/played/scene.ts';
 
 export const task = { task_id: 't', node_group: 'g' };
 export const job = { ...task, type: 'saga' };

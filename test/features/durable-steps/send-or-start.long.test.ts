@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { Scheduler } from '../../../services/embedded/index.js';
-import { durable } from '../../../services/task-tracker/index.js';
-import { eventually } from '../../kit/eventually.js';
-import { startPostgres } from '../../kit/postgres.js';
+import { Scheduler } from '../../../services/embedded/index.ts';
+import { durable } from '../../../services/task-tracker/index.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { startPostgres } from '../../kit/postgres.ts';
 
 it.each(['sqlite', 'postgres'])(
   'the first messages of 5,000 tenants at once all arrive, on %s',

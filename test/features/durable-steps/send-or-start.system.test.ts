@@ -1,11 +1,11 @@
 import { randomUUID } from 'node:crypto';
 import { expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
-import type { JobClient } from '../../../services/job-client/index.js';
-import { DoNotRetry, durable } from '../../../services/task-tracker/index.js';
-import { jobType } from '../../../services/task-tracker/job-type.js';
-import { scene } from '../../harness/played/scene.js';
-import { minuteMs, Stage } from '../../harness/played/stage.js';
+import type { JobClient } from '../../../services/job-client/index.ts';
+import { DoNotRetry, durable } from '../../../services/task-tracker/index.ts';
+import { jobType } from '../../../services/task-tracker/job-type.ts';
+import { scene } from '../../harness/played/scene.ts';
+import { minuteMs, Stage } from '../../harness/played/stage.ts';
 
 const task = { task_id: 'ann', node_group: 'shop' };
 const job = { ...task, type: 'digest' };

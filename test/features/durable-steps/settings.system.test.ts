@@ -1,12 +1,12 @@
 /** Timeouts, retries, errors, times and logs of durable steps. */
 import { once } from 'node:events';
 import { setTimeout } from 'node:timers/promises';
-import { eventually } from '../../kit/eventually.js';
+import { eventually } from '../../kit/eventually.ts';
 import { expect, it } from 'vitest';
-import { runOnce } from '../../../services/embedded/testing.js';
-import { durable, type StepFailed, type StepSettings } from '../../../services/task-tracker/index.js';
-import { job, saga, task } from './saga.js';
-import { scene } from '../../harness/played/scene.js';
+import { runOnce } from '../../../services/embedded/testing.ts';
+import { durable, type StepFailed, type StepSettings } from '../../../services/task-tracker/index.ts';
+import { job, saga, task } from './saga.ts';
+import { scene } from '../../harness/played/scene.ts';
 
 const doubling: StepSettings = {
   max_retry_times: 4,

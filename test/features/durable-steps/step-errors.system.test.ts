@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { expect, it } from 'vitest';
-import { durable, Outcome, Postpone, type StepErrorHook, withHooks } from '../../../services/task-tracker/index.js';
-import { played } from '../../kit/played.js';
+import { durable, Outcome, Postpone, type StepErrorHook, withHooks } from '../../../services/task-tracker/index.ts';
+import { played } from '../../kit/played.ts';
 
 it('onStepError sees each failed try once, with the error itself, and cannot change the run', async () => {
   const down = new Error('down');

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { z } from 'zod';
-import { jobType } from '../../../services/task-tracker/job-type.js';
-import { saga, task } from './saga.js';
-import { scene } from '../../harness/played/scene.js';
+import { jobType } from '../../../services/task-tracker/job-type.ts';
+import { saga, task } from './saga.ts';
+import { scene } from '../../harness/played/scene.ts';
 
 const request: Record<string, unknown> = { authorization: 'hunter2' };
 request['socket'] = { request };

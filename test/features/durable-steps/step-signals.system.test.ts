@@ -1,9 +1,9 @@
 import { once } from 'node:events';
 import { expect, it } from 'vitest';
-import { durable } from '../../../services/task-tracker/index.js';
-import { eventually } from '../../kit/eventually.js';
-import { job } from './saga.js';
-import { scene } from '../../harness/played/scene.js';
+import { durable } from '../../../services/task-tracker/index.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { job } from './saga.ts';
+import { scene } from '../../harness/played/scene.ts';
 
 it.each([
   ['its own signal', 'step', false, ['page 2']],

@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { runTool } from '../deploy/tools/run-tool.js';
-import { testFolder } from '../deploy/tools/test-folder.js';
+import { runTool } from '../deploy/tools/run-tool.ts';
+import { testFolder } from '../deploy/tools/test-folder.ts';
 
 it('the scheduler runs under --input-type=module, and a runner in a thread has what --import has loaded', async () => {
   const folder = testFolder();

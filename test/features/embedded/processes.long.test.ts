@@ -2,13 +2,13 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
-import { JobClient } from '../../../services/job-client/index.js';
-import { packageRoot } from '../../../shared/package-root.js';
-import { outsideProject } from '../../harness/deploy/outside-project.js';
-import { eventually } from '../../kit/eventually.js';
-import { lastingPort } from '../../kit/ports.js';
-import { lts } from '../../kit/lts.js';
-import { ServiceProcess } from '../../kit/service-process.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { outsideProject } from '../../harness/deploy/outside-project.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { lts } from '../../kit/lts.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
 
 const urlOf = (file: string): string => new URL(`../../../services/embedded/${file}`, import.meta.url).href;
 

@@ -5,8 +5,8 @@
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Scheduler } from '../../../services/embedded/index.js';
-import type { Runners } from '../../../services/task-tracker/index.js';
+import { Scheduler } from '../../../services/embedded/index.ts';
+import type { Runners } from '../../../services/task-tracker/index.ts';
 
 const [name = '', folder = '', postgresUrl] = process.argv.slice(2);
 const note = (what: string, value: unknown): void =>

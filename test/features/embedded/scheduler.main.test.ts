@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { Scheduler, type SchedulerOptions } from '../../../services/embedded/index.js';
-import { JobClient, type JobInput } from '../../../services/job-client/index.js';
-import { DoNotRetry, Postpone, type Runners, withHooks } from '../../../services/task-tracker/index.js';
-import { eventually } from '../../kit/eventually.js';
-import { played } from '../../kit/played.js';
+import { Scheduler, type SchedulerOptions } from '../../../services/embedded/index.ts';
+import { JobClient, type JobInput } from '../../../services/job-client/index.ts';
+import { DoNotRetry, Postpone, type Runners, withHooks } from '../../../services/task-tracker/index.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { played } from '../../kit/played.ts';
 
 const free = '127.0.0.1:0';
 const ports = { ports: true, settings: { listen: free, trackerListen: free, consoleListen: free } };

@@ -1,9 +1,9 @@
 /** Command and console erase runs, through a gateway. */
 import { expect, it, onTestFinished } from 'vitest';
-import { type Ended, lts } from '../../kit/lts.js';
-import { openPage, usualView } from '../../harness/console/browser.js';
-import { choose } from '../../harness/console/desk.js';
-import { desk, suite, useDeskPage } from '../../harness/console/desk-page.js';
+import { type Ended, lts } from '../../kit/lts.ts';
+import { openPage, usualView } from '../../harness/console/browser.ts';
+import { choose } from '../../harness/console/desk.ts';
+import { desk, suite, useDeskPage } from '../../harness/console/desk-page.ts';
 
 useDeskPage();
 

@@ -1,15 +1,15 @@
 /** Erasure and the retention of groups, judged by what the stores hold and by the effects of jobs. */
 import { readdirSync, readFileSync } from 'node:fs';
-import { Catalog } from '../../../services/job-tracker/store/catalog/catalog.js';
+import { Catalog } from '../../../services/job-tracker/store/catalog/catalog.ts';
 import { join } from 'node:path';
 import Database from 'better-sqlite3';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import type { Runners } from '../../../services/task-tracker/index.js';
-import type { NewJob } from '../../../shared/job/new-job.js';
-import { SharedPostgres } from '../../conformance/store/postgres/fixture.js';
-import { dayMs, Office } from '../../harness/played/office.js';
-import { minuteMs } from '../../harness/played/stage.js';
-import { sized } from '../../kit/sized.js';
+import type { Runners } from '../../../services/task-tracker/index.ts';
+import type { NewJob } from '../../../shared/job/new-job.ts';
+import { SharedPostgres } from '../../conformance/store/postgres/fixture.ts';
+import { dayMs, Office } from '../../harness/played/office.ts';
+import { minuteMs } from '../../harness/played/stage.ts';
+import { sized } from '../../kit/sized.ts';
 
 const server = new SharedPostgres();
 afterAll(() => server.stop());

@@ -1,9 +1,9 @@
 /** Home, Failures and Runs as a list of open work. */
 import { expect, it, onTestFinished } from 'vitest';
-import { DoNotRetry, TaskTracker } from '../../../services/task-tracker/index.js';
-import { button, choose, confirm } from '../../harness/console/desk.js';
-import { open, page, shows, suite, useDeskPage } from '../../harness/console/desk-page.js';
-import { eventually } from '../../kit/eventually.js';
+import { DoNotRetry, TaskTracker } from '../../../services/task-tracker/index.ts';
+import { button, choose, confirm } from '../../harness/console/desk.ts';
+import { open, page, shows, suite, useDeskPage } from '../../harness/console/desk-page.ts';
+import { eventually } from '../../kit/eventually.ts';
 
 useDeskPage();
 

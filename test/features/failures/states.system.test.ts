@@ -1,10 +1,10 @@
 /** The state of a failure, as the command shows it and as retries obey it. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { TaskTracker, durable, DoNotRetry } from '../../../services/task-tracker/index.js';
-import type { Instance } from '../../../services/job-client/index.js';
-import { Suite } from '../../harness/one-process/suite.js';
-import { eventually } from '../../kit/eventually.js';
-import { sized } from '../../kit/sized.js';
+import { TaskTracker, durable, DoNotRetry } from '../../../services/task-tracker/index.ts';
+import type { Instance } from '../../../services/job-client/index.ts';
+import { Suite } from '../../harness/one-process/suite.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { sized } from '../../kit/sized.ts';
 
 describe.each(sized(['sqlite'] as const, ['sqlite', 'postgres'] as const))('on %s', (store) => {
   const suite = new Suite();

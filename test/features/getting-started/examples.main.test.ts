@@ -5,14 +5,14 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { sized } from '../../kit/sized.js';
-import { allBlocks, type Block, pictures } from '../../rules/blocks.js';
-import { systemPart } from '../../kit/system-parts.js';
-import { readCommands, type ShellCommand } from './shell-commands.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { sized } from '../../kit/sized.ts';
+import { allBlocks, type Block, pictures } from '../../rules/blocks.ts';
+import { systemPart } from '../../kit/system-parts.ts';
+import { readCommands, type ShellCommand } from './shell-commands.ts';
 
 /** Commands that start the services. The tests skip them, since the services already run. */
 const starters = ['npm start', 'npx lts standalone'];

@@ -3,12 +3,12 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { version } from '../../../shared/version.js';
-import { newUserEnv } from '../../harness/deploy/new-user.js';
-import { cloneInto } from '../../harness/deploy/outside-project.js';
-import { eventually } from '../../kit/eventually.js';
-import { runTool } from '../deploy/tools/run-tool.js';
-import { testFolder } from '../deploy/tools/test-folder.js';
+import { version } from '../../../shared/version.ts';
+import { newUserEnv } from '../../harness/deploy/new-user.ts';
+import { cloneInto } from '../../harness/deploy/outside-project.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { runTool } from '../deploy/tools/run-tool.ts';
+import { testFolder } from '../deploy/tools/test-folder.ts';
 
 it('npx lts builds a new clone, in which npm start, npm run demo and npm test then pass', async () => {
   const options = { cwd: join(testFolder(), 'clone'), env: newUserEnv(testFolder()) };

@@ -2,12 +2,12 @@
 import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { version } from '../../../shared/version.js';
-import { newUserEnv } from '../../harness/deploy/new-user.js';
-import { cloneInto, npmEnv, outsideProject } from '../../harness/deploy/outside-project.js';
-import { runTool } from '../deploy/tools/run-tool.js';
-import { testFolder } from '../deploy/tools/test-folder.js';
-import { commandsWith, firstProgram, installCommands } from './install-steps.js';
+import { version } from '../../../shared/version.ts';
+import { newUserEnv } from '../../harness/deploy/new-user.ts';
+import { cloneInto, npmEnv, outsideProject } from '../../harness/deploy/outside-project.ts';
+import { runTool } from '../deploy/tools/run-tool.ts';
+import { testFolder } from '../deploy/tools/test-folder.ts';
+import { commandsWith, firstProgram, installCommands } from './install-steps.ts';
 
 const sources = outsideProject();
 const tarball = join(sources.folder, `light-task-scheduler-${version}.tgz`);

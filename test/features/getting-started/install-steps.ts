@@ -1,5 +1,5 @@
-import { blocksOf } from '../../rules/blocks.js';
-import { readPage } from '../../rules/pages.js';
+import { blocksOf } from '../../rules/blocks.ts';
+import { readPage } from '../../rules/pages.ts';
 
 const page = 'docs/guides/getting-started.md';
 

@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { cpSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
-import { eventually } from '../../kit/eventually.js';
-import { lastingPort } from '../../kit/ports.js';
-import { forms, npmEnv, outsideProject, runMainJob } from '../../harness/deploy/outside-project.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { forms, npmEnv, outsideProject, runMainJob } from '../../harness/deploy/outside-project.ts';
 
 describe('npm install', () => {
   const sources = outsideProject();

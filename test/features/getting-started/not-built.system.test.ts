@@ -2,11 +2,11 @@
 import { cpSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
-import { version } from '../../../shared/version.js';
-import { runTool } from '../deploy/tools/run-tool.js';
-import { testFolder } from '../deploy/tools/test-folder.js';
-import { installCommands } from './install-steps.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { version } from '../../../shared/version.ts';
+import { runTool } from '../deploy/tools/run-tool.ts';
+import { testFolder } from '../deploy/tools/test-folder.ts';
+import { installCommands } from './install-steps.ts';
 
 /** Makes a project that has the package with these further files, and without any output of the build. */
 function projectWith(...files: string[]): { cwd: string; installed: string } {

@@ -2,7 +2,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { cloneInto, npmEnv, outsideProject } from '../../harness/deploy/outside-project.js';
+import { cloneInto, npmEnv, outsideProject } from '../../harness/deploy/outside-project.ts';
 
 const project = outsideProject();
 const site = join(project.folder, 'docs/site');

@@ -5,17 +5,17 @@ import { basename, delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import Sqlite from 'better-sqlite3';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
-import { version } from '../../../shared/version.js';
-import { Suite } from '../../harness/one-process/suite.js';
-import { eventually } from '../../kit/eventually.js';
-import { go, goFolder } from '../../kit/go.js';
-import { ltsLauncher } from '../../kit/lts-launcher.js';
-import { lastingPort } from '../../kit/ports.js';
-import { systemPart } from '../../kit/system-parts.js';
-import { describeConformance } from '../../harness/libraries/conformance/suite.js';
-import { fieldCases, fieldVerdicts, outboxSchema, startRelay } from '../../harness/libraries/outbox.js';
-import { exampleOf, Program } from '../../harness/libraries/programs.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { version } from '../../../shared/version.ts';
+import { Suite } from '../../harness/one-process/suite.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { go, goFolder } from '../../kit/go.ts';
+import { ltsLauncher } from '../../kit/lts-launcher.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { systemPart } from '../../kit/system-parts.ts';
+import { describeConformance } from '../../harness/libraries/conformance/suite.ts';
+import { fieldCases, fieldVerdicts, outboxSchema, startRelay } from '../../harness/libraries/outbox.ts';
+import { exampleOf, Program } from '../../harness/libraries/programs.ts';
 
 const suite = new Suite();
 const programSources = ['program.go', 'program_steps.go'].map((name) =>

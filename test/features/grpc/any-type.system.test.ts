@@ -1,10 +1,10 @@
 import { Client } from '@grpc/grpc-js';
 import { expect, it, onTestFinished } from 'vitest';
-import { openClient } from '../../../shared/grpc/channel.js';
-import { methodNamed } from '../../../shared/grpc/contract.js';
-import type { WorkResponse__Output } from '../../../shared/grpc/generated/lts/v1/WorkResponse.js';
-import { newId } from '../../../shared/ids.js';
-import { played } from '../../kit/played.js';
+import { openClient } from '../../../shared/grpc/channel.ts';
+import { methodNamed } from '../../../shared/grpc/contract.ts';
+import type { WorkResponse__Output } from '../../../shared/grpc/generated/lts/v1/WorkResponse.ts';
+import { newId } from '../../../shared/ids.ts';
+import { played } from '../../kit/played.ts';
 
 it.each([
   ['no types', {}, ['before', 'after']],

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { eventually } from '../../kit/eventually.js';
-import { bufCall, bufCurl } from './buf-curl.js';
-import { startTrackerAndGateway, type TrackerAndGateway } from '../../harness/protocol/tracker-and-gateway.js';
-import { sized } from '../../kit/sized.js';
+import { eventually } from '../../kit/eventually.ts';
+import { bufCall, bufCurl } from './buf-curl.ts';
+import { startTrackerAndGateway, type TrackerAndGateway } from '../../harness/protocol/tracker-and-gateway.ts';
+import { sized } from '../../kit/sized.ts';
 
 interface Submitted {
   result: { instanceId: string; outcome: string };

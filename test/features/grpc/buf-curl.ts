@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { packageRoot } from '../../../shared/package-root.js';
+import { packageRoot } from '../../../shared/package-root.ts';
 
 const run = promisify(execFile);
 const buf = join(packageRoot, 'node_modules/.bin/buf');

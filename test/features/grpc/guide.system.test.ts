@@ -1,9 +1,9 @@
 import { delimiter, dirname } from 'node:path';
 import { expect, it } from 'vitest';
-import { ownServices } from '../../harness/cluster/own-services.js';
-import { runInShell } from '../../kit/example-shell.js';
-import { systemPart } from '../../kit/system-parts.js';
-import { type Block, blocksOf } from '../../rules/blocks.js';
+import { ownServices } from '../../harness/cluster/own-services.ts';
+import { runInShell } from '../../kit/example-shell.ts';
+import { systemPart } from '../../kit/system-parts.ts';
+import { type Block, blocksOf } from '../../rules/blocks.ts';
 
 /** Masks ids, and the indentation and commas that depend on the neighbours of a line. */
 const masked = (line: string): string =>

@@ -3,9 +3,9 @@ import { execFile } from 'node:child_process';
 import { cpSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
-import { packageRoot } from '../../../shared/package-root.js';
-import { grpcJars, systemPart } from '../../kit/system-parts.js';
-import { filesIn, javaProgram, quickJvm } from '../../harness/libraries/jars.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { grpcJars, systemPart } from '../../kit/system-parts.ts';
+import { filesIn, javaProgram, quickJvm } from '../../harness/libraries/jars.ts';
 
 const run = promisify(execFile);
 

@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { ResultsAck } from '../../../shared/grpc/generated/lts/v1/ResultsAck.js';
-import type { TaskResult__Output } from '../../../shared/grpc/generated/lts/v1/TaskResult.js';
-import { explainInstance } from '../../../services/job-tracker/operations/status/explain/explain-instance.js';
-import { eventually } from '../../kit/eventually.js';
-import { type FakeWorker, RepairFixture } from '../../harness/tracker/repair-fixture.js';
+import type { ResultsAck } from '../../../shared/grpc/generated/lts/v1/ResultsAck.ts';
+import type { TaskResult__Output } from '../../../shared/grpc/generated/lts/v1/TaskResult.ts';
+import { explainInstance } from '../../../services/job-tracker/operations/status/explain/explain-instance.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { type FakeWorker, RepairFixture } from '../../harness/tracker/repair-fixture.ts';
 
 /** Mistakes that first versions of workers in other languages make. */
 describe('a worker that reports its results with odd values', () => {

@@ -1,12 +1,12 @@
 // System parts: grpcurl.
 import { execFileSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { systemPart } from '../../kit/system-parts.js';
-import { GrpcurlCall } from '../../harness/protocol/grpcurl-call.js';
-import { startTrackerAndGateway, type TrackerAndGateway } from '../../harness/protocol/tracker-and-gateway.js';
-import { Caller } from '../../harness/protocol/caller.js';
-import { eventually } from '../../kit/eventually.js';
-import type { RequestOf, ResponseOf, UnaryName } from '../../../shared/grpc/methods.js';
+import { systemPart } from '../../kit/system-parts.ts';
+import { GrpcurlCall } from '../../harness/protocol/grpcurl-call.ts';
+import { startTrackerAndGateway, type TrackerAndGateway } from '../../harness/protocol/tracker-and-gateway.ts';
+import { Caller } from '../../harness/protocol/caller.ts';
+import { eventually } from '../../kit/eventually.ts';
+import type { RequestOf, ResponseOf, UnaryName } from '../../../shared/grpc/methods.ts';
 
 let services: TrackerAndGateway;
 let caller: Caller;

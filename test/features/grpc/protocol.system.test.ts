@@ -1,13 +1,13 @@
 // System parts: none.
 import { Server } from '@grpc/grpc-js';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { JobClient } from '../../../services/job-client/index.js';
-import { listen } from '../../../shared/grpc/listen.js';
-import { newId } from '../../../shared/ids.js';
-import { protocol } from '../../../shared/protocol.js';
-import { Caller, rpcs, toldOf } from '../../harness/protocol/caller.js';
-import { startTrackerAndGateway, type TrackerAndGateway } from '../../harness/protocol/tracker-and-gateway.js';
-import { lts } from '../../kit/lts.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { listen } from '../../../shared/grpc/listen.ts';
+import { newId } from '../../../shared/ids.ts';
+import { protocol } from '../../../shared/protocol.ts';
+import { Caller, rpcs, toldOf } from '../../harness/protocol/caller.ts';
+import { startTrackerAndGateway, type TrackerAndGateway } from '../../harness/protocol/tracker-and-gateway.ts';
+import { lts } from '../../kit/lts.ts';
 
 /** Field 900 with the value 1, and field 1,000, which servers may ignore. */
 const [laterField, ignorableField] = [Buffer.from([0xa0, 0x38, 1]), Buffer.from([0xc0, 0x3e, 1])];

@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { allBlocks } from '../../rules/blocks.js';
-import { PythonStubs } from '../../harness/protocol/python-program.js';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { allBlocks } from '../../rules/blocks.ts';
+import { PythonStubs } from '../../harness/protocol/python-program.ts';
 
 const examples = allBlocks.filter(({ notRun, language }) => notRun === undefined && language === 'python');
 let stubs: PythonStubs;

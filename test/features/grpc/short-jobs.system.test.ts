@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import type { Job, Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import type { RequestOf, ResponseOf, UnaryName } from '../../../shared/grpc/methods.js';
-import { newId, timeOfId } from '../../../shared/ids.js';
-import { expandJob } from '../../../shared/job/short/expand-job.js';
-import { Caller } from '../../harness/protocol/caller.js';
-import { startTrackerAndGateway, type TrackerAndGateway } from '../../harness/protocol/tracker-and-gateway.js';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
+import type { Job, Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { RequestOf, ResponseOf, UnaryName } from '../../../shared/grpc/methods.ts';
+import { newId, timeOfId } from '../../../shared/ids.ts';
+import { expandJob } from '../../../shared/job/short/expand-job.ts';
+import { Caller } from '../../harness/protocol/caller.ts';
+import { startTrackerAndGateway, type TrackerAndGateway } from '../../harness/protocol/tracker-and-gateway.ts';
 
 let services: TrackerAndGateway;
 beforeAll(async () => void (services = await startTrackerAndGateway()));

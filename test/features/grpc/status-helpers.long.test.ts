@@ -4,12 +4,12 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
-import { systemPart } from '../../kit/system-parts.js';
-import { Server } from '../../harness/libraries/conformance/server.js';
-import { classPath, javaCommand } from './java-build.js';
-import { filesIn, quickJvm } from '../../harness/libraries/jars.js';
-import { Program } from '../../harness/libraries/programs.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { systemPart } from '../../kit/system-parts.ts';
+import { Server } from '../../harness/libraries/conformance/server.ts';
+import { classPath, javaCommand } from './java-build.ts';
+import { filesIn, quickJvm } from '../../harness/libraries/jars.ts';
+import { Program } from '../../harness/libraries/programs.ts';
 
 const run = promisify(execFile);
 const server = new Server();

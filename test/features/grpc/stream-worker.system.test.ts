@@ -2,15 +2,15 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import type { Hello } from '../../../shared/grpc/generated/lts/v1/Hello.js';
-import { packageRoot } from '../../../shared/package-root.js';
-import { stateOf, Suite } from '../../harness/one-process/suite.js';
-import { eventually } from '../../kit/eventually.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { TcpProxy } from '../../kit/tcp-proxy.js';
-import { Caller } from '../../harness/protocol/caller.js';
-import { WorkStream } from '../../harness/protocol/work-stream.js';
-import { type PythonProgram, PythonStubs } from '../../harness/protocol/python-program.js';
+import type { Hello } from '../../../shared/grpc/generated/lts/v1/Hello.ts';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { stateOf, Suite } from '../../harness/one-process/suite.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { TcpProxy } from '../../kit/tcp-proxy.ts';
+import { Caller } from '../../harness/protocol/caller.ts';
+import { WorkStream } from '../../harness/protocol/work-stream.ts';
+import { type PythonProgram, PythonStubs } from '../../harness/protocol/python-program.ts';
 
 const example = join(packageRoot, 'clients/grpc/stream_worker.py');
 const suite = new Suite();

@@ -2,12 +2,12 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
-import { systemPart } from '../../kit/system-parts.js';
-import { Server } from '../../harness/libraries/conformance/server.js';
-import { compileWithStubs, javaCommand } from './java-build.js';
-import { filesIn } from '../../harness/libraries/jars.js';
-import { Program } from '../../harness/libraries/programs.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { systemPart } from '../../kit/system-parts.ts';
+import { Server } from '../../harness/libraries/conformance/server.ts';
+import { compileWithStubs, javaCommand } from './java-build.ts';
+import { filesIn } from '../../harness/libraries/jars.ts';
+import { Program } from '../../harness/libraries/programs.ts';
 
 const server = new Server();
 beforeAll(() => server.start());

@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
-import { eventually } from '../../kit/eventually.js';
-import type { ServiceProcess } from '../../kit/service-process.js';
-import { Release } from '../../upgrade/release.js';
-import { kill, type ListedJob } from '../../upgrade/services.js';
+import { eventually } from '../../kit/eventually.ts';
+import type { ServiceProcess } from '../../kit/service-process.ts';
+import { Release } from '../../upgrade/release.ts';
+import { kill, type ListedJob } from '../../upgrade/services.ts';
 
 const release = new Release();
 const runnersFile = fileURLToPath(new URL('at-most-once-runners.js', import.meta.url));

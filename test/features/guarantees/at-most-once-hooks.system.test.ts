@@ -1,12 +1,12 @@
 /** Jobs with shards and `on_worker_loss: FAIL` whose workers stop before, in or between their hooks. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import type { JobRetry } from '../../../services/job-client/index.js';
-import { Outcome, type Runner, type RunnerWithOptions } from '../../../services/task-tracker/index.js';
-import { OwnerCalls } from '../../../services/task-tracker/parts/owner-calls.js';
-import { WorkerNode } from '../../../services/task-tracker/session/worker-node.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import type { NewJob } from '../../../shared/job/new-job.js';
-import { type Host, minuteMs, type PlayedWorker, Stage } from '../../harness/played/stage.js';
+import type { JobRetry } from '../../../services/job-client/index.ts';
+import { Outcome, type Runner, type RunnerWithOptions } from '../../../services/task-tracker/index.ts';
+import { OwnerCalls } from '../../../services/task-tracker/parts/owner-calls.ts';
+import { WorkerNode } from '../../../services/task-tracker/session/worker-node.ts';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import type { NewJob } from '../../../shared/job/new-job.ts';
+import { type Host, minuteMs, type PlayedWorker, Stage } from '../../harness/played/stage.ts';
 
 const name = { task_id: 't', node_group: 'a' };
 const atMostOnce = { type: 'bill', on_worker_loss: 'FAIL' } as const;

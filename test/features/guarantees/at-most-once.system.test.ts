@@ -1,14 +1,14 @@
 /** Runs with `on_worker_loss: FAIL` whose workers stop while they only wait for their parts. */
 import { Client } from '@grpc/grpc-js';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import type { NewJob } from '../../../shared/job/new-job.js';
-import { Outcome, RetryLater, type Runner } from '../../../services/task-tracker/index.js';
-import { WorkerNode } from '../../../services/task-tracker/session/worker-node.js';
-import { openClient } from '../../../shared/grpc/channel.js';
-import { methodNamed } from '../../../shared/grpc/contract.js';
-import type { WorkResponse__Output } from '../../../shared/grpc/generated/lts/v1/WorkResponse.js';
-import { newId } from '../../../shared/ids.js';
-import { type Host, minuteMs, type PlayedWorker, Stage } from '../../harness/played/stage.js';
+import type { NewJob } from '../../../shared/job/new-job.ts';
+import { Outcome, RetryLater, type Runner } from '../../../services/task-tracker/index.ts';
+import { WorkerNode } from '../../../services/task-tracker/session/worker-node.ts';
+import { openClient } from '../../../shared/grpc/channel.ts';
+import { methodNamed } from '../../../shared/grpc/contract.ts';
+import type { WorkResponse__Output } from '../../../shared/grpc/generated/lts/v1/WorkResponse.ts';
+import { newId } from '../../../shared/ids.ts';
+import { type Host, minuteMs, type PlayedWorker, Stage } from '../../harness/played/stage.ts';
 
 const name = { task_id: 't', node_group: 'a' };
 const atMostOnce = { type: 'bill', on_worker_loss: 'FAIL' } as const;

@@ -1,11 +1,11 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { afterEach, describe, expect, it } from 'vitest';
-import { systemClock } from '../../../shared/time/clock.js';
-import { eventually } from '../../kit/eventually.js';
-import type { ServiceProcess } from '../../kit/service-process.js';
-import { Cluster, type ClusterOptions, type Tracker } from '../../harness/cluster/cluster.js';
-import { conclude } from '../../harness/cluster/conclude.js';
-import { Load } from '../../harness/cluster/load.js';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { eventually } from '../../kit/eventually.ts';
+import type { ServiceProcess } from '../../kit/service-process.ts';
+import { Cluster, type ClusterOptions, type Tracker } from '../../harness/cluster/cluster.ts';
+import { conclude } from '../../harness/cluster/conclude.ts';
+import { Load } from '../../harness/cluster/load.ts';
 
 /** Number of jobs of each phase. After the first phase, heaps and caches have their final size. */
 const jobs = 10_000;

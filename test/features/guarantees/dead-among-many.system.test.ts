@@ -1,9 +1,9 @@
 // System parts: none.
 import { afterEach, describe, expect, it } from 'vitest';
-import { Caller } from '../../harness/protocol/caller.js';
-import { WorkStream } from '../../harness/protocol/work-stream.js';
-import { eventually } from '../../kit/eventually.js';
-import { Cluster } from '../../harness/cluster/cluster.js';
+import { Caller } from '../../harness/protocol/caller.ts';
+import { WorkStream } from '../../harness/protocol/work-stream.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { Cluster } from '../../harness/cluster/cluster.ts';
 
 const graceMs = 2_000;
 const long = 20_000;

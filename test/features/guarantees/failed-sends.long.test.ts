@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { newId } from '../../../shared/ids.js';
-import { Caller } from '../../harness/protocol/caller.js';
-import { WorkStream } from '../../harness/protocol/work-stream.js';
-import { eventually } from '../../kit/eventually.js';
-import { Cluster } from '../../harness/cluster/cluster.js';
+import { newId } from '../../../shared/ids.ts';
+import { Caller } from '../../harness/protocol/caller.ts';
+import { WorkStream } from '../../harness/protocol/work-stream.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { Cluster } from '../../harness/cluster/cluster.ts';
 
 const failures = 1_000;
 const slots = 10;

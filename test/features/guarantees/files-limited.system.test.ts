@@ -2,13 +2,13 @@ import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { JobClient } from '../../../services/job-client/index.js';
-import type { LtsError } from '../../../shared/errors/lts-error.js';
-import { newId } from '../../../shared/ids.js';
-import { eventually } from '../../kit/eventually.js';
-import { limitFiles } from '../../kit/file-limit.js';
-import { lastingPort } from '../../kit/ports.js';
-import { ServiceProcess } from '../../kit/service-process.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import type { LtsError } from '../../../shared/errors/lts-error.ts';
+import { newId } from '../../../shared/ids.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { limitFiles } from '../../kit/file-limit.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
 
 describe('files that may not grow, as with an exhausted quota,', () => {
   let folder: string;

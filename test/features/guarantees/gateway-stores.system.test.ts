@@ -1,14 +1,14 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { JobClient, type JobInput } from '../../../services/job-client/index.js';
-import { TaskTracker } from '../../../services/task-tracker/index.js';
-import { newId } from '../../../shared/ids.js';
-import { createAccess } from '../../kit/access-folder.js';
-import { eventually } from '../../kit/eventually.js';
-import { type Ended, lts } from '../../kit/lts.js';
-import { lastingPort } from '../../kit/ports.js';
-import { TcpProxy } from '../../kit/tcp-proxy.js';
-import { ownServices } from '../../harness/cluster/own-services.js';
+import { JobClient, type JobInput } from '../../../services/job-client/index.ts';
+import { TaskTracker } from '../../../services/task-tracker/index.ts';
+import { newId } from '../../../shared/ids.ts';
+import { createAccess } from '../../kit/access-folder.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { type Ended, lts } from '../../kit/lts.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { TcpProxy } from '../../kit/tcp-proxy.ts';
+import { ownServices } from '../../harness/cluster/own-services.ts';
 
 const run = (line: string, target: string): Promise<Ended> => lts([...line.split(' '), '--target', target]);
 const gatewayOf = (tracker: string): string =>

@@ -1,14 +1,14 @@
 import { randomUUID } from 'node:crypto';
 import { Client } from '@grpc/grpc-js';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { openClient } from '../../../shared/grpc/channel.js';
-import { contract } from '../../../shared/grpc/contract.js';
-import type { Hello } from '../../../shared/grpc/generated/lts/v1/Hello.js';
-import type { Task__Output } from '../../../shared/grpc/generated/lts/v1/Task.js';
-import type { WorkResponse__Output } from '../../../shared/grpc/generated/lts/v1/WorkResponse.js';
-import { derivedId } from '../../../shared/ids.js';
-import { type Postgres, startPostgres } from '../../kit/postgres.js';
-import { Fleet } from '../../harness/played/fleet.js';
+import { openClient } from '../../../shared/grpc/channel.ts';
+import { contract } from '../../../shared/grpc/contract.ts';
+import type { Hello } from '../../../shared/grpc/generated/lts/v1/Hello.ts';
+import type { Task__Output } from '../../../shared/grpc/generated/lts/v1/Task.ts';
+import type { WorkResponse__Output } from '../../../shared/grpc/generated/lts/v1/WorkResponse.ts';
+import { derivedId } from '../../../shared/ids.ts';
+import { type Postgres, startPostgres } from '../../kit/postgres.ts';
+import { Fleet } from '../../harness/played/fleet.ts';
 
 const { path, requestSerialize, responseDeserialize } = contract.WorkerService.service.Work;
 let postgres: Postgres;

@@ -1,5 +1,5 @@
-import { otherGroup, type Work } from '../../harness/one-process/suite.js';
-import { type Witness, witnessMethod } from '../../harness/one-process/witness.js';
+import { otherGroup, type Work } from '../../harness/one-process/suite.ts';
+import { type Witness, witnessMethod } from '../../harness/one-process/witness.ts';
 
 /** A kind of job, as one example whose work goes to the witness. */
 export interface Kind {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { Payouts } from '../../harness/played/payouts.js';
-import { minuteMs } from '../../harness/played/stage.js';
+import { Payouts } from '../../harness/played/payouts.ts';
+import { minuteMs } from '../../harness/played/stage.ts';
 
 it.each([
   ['counts while no other attempt has begun', true, ['ada', 'bob']],

@@ -2,13 +2,13 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { JobClient } from '../../../services/job-client/index.js';
-import { TaskTracker } from '../../../services/task-tracker/index.js';
-import { eventually } from '../../kit/eventually.js';
-import { lastingPort } from '../../kit/ports.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { TcpProxy } from '../../kit/tcp-proxy.js';
-import { Admin } from '../../harness/cluster/admin.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { TaskTracker } from '../../../services/task-tracker/index.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { TcpProxy } from '../../kit/tcp-proxy.ts';
+import { Admin } from '../../harness/cluster/admin.ts';
 
 describe('messages about a result are lost between a worker and its tracker', () => {
   let folder: string;

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { RepairFixture } from '../../harness/tracker/repair-fixture.js';
+import { RepairFixture } from '../../harness/tracker/repair-fixture.ts';
 
 describe('the owner mends', () => {
   let fixture: RepairFixture;

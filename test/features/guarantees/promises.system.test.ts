@@ -2,15 +2,15 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Instance } from '../../../services/job-client/index.js';
-import { builtInTypes } from '../../../shared/job/built-in-jobs.js';
-import { checkJob } from '../../../shared/job/check-job.js';
-import { eventually } from '../../kit/eventually.js';
-import { storesFor } from '../../kit/sized.js';
-import { tableOf } from '../../kit/workflow-rules.js';
-import { type Kind, kinds } from './kinds.js';
-import { group, stateOf, Suite, type Work } from '../../harness/one-process/suite.js';
-import { type Visit, Witness } from '../../harness/one-process/witness.js';
+import type { Instance } from '../../../services/job-client/index.ts';
+import { builtInTypes } from '../../../shared/job/built-in-jobs.ts';
+import { checkJob } from '../../../shared/job/check-job.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { storesFor } from '../../kit/sized.ts';
+import { tableOf } from '../../kit/workflow-rules.ts';
+import { type Kind, kinds } from './kinds.ts';
+import { group, stateOf, Suite, type Work } from '../../harness/one-process/suite.ts';
+import { type Visit, Witness } from '../../harness/one-process/witness.ts';
 
 /** By promise: the kinds to which the documentation says that it does not apply. */
 const exceptions = new Map(

@@ -1,10 +1,10 @@
 // System parts: none.
 import { expect, it } from 'vitest';
-import { JobClient } from '../../../services/job-client/index.js';
-import { TaskTracker } from '../../../services/task-tracker/index.js';
-import { eventually } from '../../kit/eventually.js';
-import { lastingPort } from '../../kit/ports.js';
-import { ownServices } from '../../harness/cluster/own-services.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { TaskTracker } from '../../../services/task-tracker/index.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { ownServices } from '../../harness/cluster/own-services.ts';
 
 it('answers a JSON call before its timeout while the tracker is paused, and the job runs once', async (test) => {
   const { start } = ownServices(test);

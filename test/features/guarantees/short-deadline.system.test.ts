@@ -1,14 +1,14 @@
 // System parts: none.
 import { credentials } from '@grpc/grpc-js';
 import { expect, it } from 'vitest';
-import { TaskTracker } from '../../../services/task-tracker/index.js';
-import { contract } from '../../../shared/grpc/contract.js';
-import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { lastingPort } from '../../kit/ports.js';
-import { ownServices } from '../../harness/cluster/own-services.js';
+import { TaskTracker } from '../../../services/task-tracker/index.ts';
+import { contract } from '../../../shared/grpc/contract.ts';
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { ownServices } from '../../harness/cluster/own-services.ts';
 
 it('a gateway without a tracker answers before a short deadline, and lets other jobs wait on', async (test) => {
   const { start } = ownServices(test);

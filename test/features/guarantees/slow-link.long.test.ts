@@ -1,9 +1,9 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { JobClient } from '../../../services/job-client/index.js';
-import { TaskTracker } from '../../../services/task-tracker/index.js';
-import { eventually } from '../../kit/eventually.js';
-import { TcpProxy } from '../../kit/tcp-proxy.js';
-import { Cluster } from '../../harness/cluster/cluster.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { TaskTracker } from '../../../services/task-tracker/index.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { TcpProxy } from '../../kit/tcp-proxy.ts';
+import { Cluster } from '../../harness/cluster/cluster.ts';
 
 // A ping waits behind the data of one direction, and its ack behind those of the other.
 it.each([

@@ -4,15 +4,15 @@ import { randomBytes } from 'node:crypto';
 import { statfsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, type TestContext } from 'vitest';
-import { JobClient, type JobInput } from '../../../services/job-client/index.js';
-import { TaskTracker } from '../../../services/task-tracker/index.js';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { lastingPort } from '../../kit/ports.js';
-import type { ServiceProcess } from '../../kit/service-process.js';
-import { SmallDisk } from '../../kit/small-disk.js';
-import { systemPart } from '../../kit/system-parts.js';
-import { type OwnServices, ownServices } from '../../harness/cluster/own-services.js';
+import { JobClient, type JobInput } from '../../../services/job-client/index.ts';
+import { TaskTracker } from '../../../services/task-tracker/index.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import type { ServiceProcess } from '../../kit/service-process.ts';
+import { SmallDisk } from '../../kit/small-disk.ts';
+import { systemPart } from '../../kit/system-parts.ts';
+import { type OwnServices, ownServices } from '../../harness/cluster/own-services.ts';
 
 interface Scene extends OwnServices {
   disk: SmallDisk;

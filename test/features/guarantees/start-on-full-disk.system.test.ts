@@ -2,11 +2,11 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { JobClient } from '../../../services/job-client/index.js';
-import { eventually } from '../../kit/eventually.js';
-import { lastingPort } from '../../kit/ports.js';
-import { SmallDisk } from '../../kit/small-disk.js';
-import { ownServices } from '../../harness/cluster/own-services.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { SmallDisk } from '../../kit/small-disk.ts';
+import { ownServices } from '../../harness/cluster/own-services.ts';
 
 const runners = `import { existsSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';

@@ -1,9 +1,9 @@
 // System parts: none.
 // The cases of the conformance suite about stops and restarts, for Node.js. The long tests run all others.
 import { join } from 'node:path';
-import { packageRoot } from '../../../shared/package-root.js';
-import { faultCases } from '../../harness/libraries/conformance/fault-cases.js';
-import { describeConformance } from '../../harness/libraries/conformance/suite.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { faultCases } from '../../harness/libraries/conformance/fault-cases.ts';
+import { describeConformance } from '../../harness/libraries/conformance/suite.ts';
 
 describeConformance(
   {

@@ -2,14 +2,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { RunAborted, TaskTracker } from '../../../services/task-tracker/index.js';
-import { Caller } from '../../harness/protocol/caller.js';
-import { WorkStream } from '../../harness/protocol/work-stream.js';
-import { eventually } from '../../kit/eventually.js';
-import { lastingPort } from '../../kit/ports.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { TcpProxy } from '../../kit/tcp-proxy.js';
-import { Admin } from '../../harness/cluster/admin.js';
+import { RunAborted, TaskTracker } from '../../../services/task-tracker/index.ts';
+import { Caller } from '../../harness/protocol/caller.ts';
+import { WorkStream } from '../../harness/protocol/work-stream.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { TcpProxy } from '../../kit/tcp-proxy.ts';
+import { Admin } from '../../harness/cluster/admin.ts';
 
 const graceMs = 2_000;
 

@@ -5,12 +5,12 @@ import http2 from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
-import { eventually } from '../../kit/eventually.js';
-import type { Setup } from '../../harness/libraries/conformance/case.js';
-import { Server } from '../../harness/libraries/conformance/server.js';
-import { Stage } from '../../harness/libraries/conformance/stage.js';
-import { buildTimeoutMs, compileJava, javaWith } from '../../harness/libraries/jars.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { eventually } from '../../kit/eventually.ts';
+import type { Setup } from '../../harness/libraries/conformance/case.ts';
+import { Server } from '../../harness/libraries/conformance/server.ts';
+import { Stage } from '../../harness/libraries/conformance/stage.ts';
+import { buildTimeoutMs, compileJava, javaWith } from '../../harness/libraries/jars.ts';
 
 const server = new Server();
 const classes = join(server.folder, 'classes');

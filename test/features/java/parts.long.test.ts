@@ -2,12 +2,12 @@
 import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { NewJob } from '../../../services/job-client/index.js';
-import { packageRoot } from '../../../shared/package-root.js';
-import { eventually } from '../../kit/eventually.js';
-import { Server } from '../../harness/libraries/conformance/server.js';
-import { buildTimeoutMs, compileJava, javaWith } from '../../harness/libraries/jars.js';
-import { Program } from '../../harness/libraries/programs.js';
+import type { NewJob } from '../../../services/job-client/index.ts';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { Server } from '../../harness/libraries/conformance/server.ts';
+import { buildTimeoutMs, compileJava, javaWith } from '../../harness/libraries/jars.ts';
+import { Program } from '../../harness/libraries/programs.ts';
 
 const server = new Server();
 const classes = join(server.folder, 'classes');

@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import { credentials } from '@grpc/grpc-js';
 import Database from 'better-sqlite3';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { JobClient } from '../../../services/job-client/index.js';
-import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { rawContract } from '../../../shared/grpc/contract.js';
-import { eventually } from '../../kit/eventually.js';
-import { cutText } from '../../kit/real-names.js';
-import { ServiceProcess } from '../../kit/service-process.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
+import { rawContract } from '../../../shared/grpc/contract.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { cutText } from '../../kit/real-names.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
 
 const mended = 'Vielen Dank für alles \ufffd';
 const node_group = 'shop';

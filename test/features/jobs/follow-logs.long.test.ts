@@ -1,9 +1,9 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { JobClient } from '../../../services/job-client/index.js';
-import { type RunnerContext, TaskTracker } from '../../../services/task-tracker/index.js';
-import { Cluster } from '../../harness/cluster/cluster.js';
-import { lts } from '../../kit/lts.js';
-import { ServiceProcess } from '../../kit/service-process.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { type RunnerContext, TaskTracker } from '../../../services/task-tracker/index.ts';
+import { Cluster } from '../../harness/cluster/cluster.ts';
+import { lts } from '../../kit/lts.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
 
 it('lts job logs --follow prints each line once, although the tracker is killed', async () => {
   const cluster = await Cluster.start({ graceMs: 300_000 });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { durable, type DurableContext, StepFailed } from '../../../services/task-tracker/index.js';
-import { played } from '../../kit/played.js';
-import { cutText } from '../../kit/real-names.js';
+import { durable, type DurableContext, StepFailed } from '../../../services/task-tracker/index.ts';
+import { played } from '../../kit/played.ts';
+import { cutText } from '../../kit/real-names.ts';
 
 const tooLong = `${'長'.repeat(333)}..`;
 

@@ -1,15 +1,15 @@
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { jobFromRecord } from '../../../services/cli/job-input/job-from-record.js';
-import { unaryMethods } from '../../../shared/json-api/methods.js';
-import { parseRequest } from '../../../shared/json-api/parse-request.js';
-import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { contract } from '../../../shared/grpc/contract.js';
-import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { newId } from '../../../shared/ids.js';
-import { checkJob } from '../../../shared/job/check-job.js';
-import { withShorthands } from '../../../shared/job/library/shorthands.js';
-import { allBlocks } from '../../rules/blocks.js';
+import { jobFromRecord } from '../../../services/cli/job-input/job-from-record.ts';
+import { unaryMethods } from '../../../shared/json-api/methods.ts';
+import { parseRequest } from '../../../shared/json-api/parse-request.ts';
+import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
+import { contract } from '../../../shared/grpc/contract.ts';
+import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import { newId } from '../../../shared/ids.ts';
+import { checkJob } from '../../../shared/job/check-job.ts';
+import { withShorthands } from '../../../shared/job/library/shorthands.ts';
+import { allBlocks } from '../../rules/blocks.ts';
 
 const { path, requestDeserialize } = contract.JobService.service.SubmitJob;
 const name = { task_id: 't', node_group: 'g', instance_id: newId() };

@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import type { LogLine } from '../../../services/job-client/index.js';
-import { type RunnerContext, TaskTracker } from '../../../services/task-tracker/index.js';
-import { open, shows, suite, useDeskPage } from '../../harness/console/desk-page.js';
-import { eventually } from '../../kit/eventually.js';
+import type { LogLine } from '../../../services/job-client/index.ts';
+import { type RunnerContext, TaskTracker } from '../../../services/task-tracker/index.ts';
+import { open, shows, suite, useDeskPage } from '../../harness/console/desk-page.ts';
+import { eventually } from '../../kit/eventually.ts';
 
 useDeskPage();
 

@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { JobClient } from '../../../services/job-client/index.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { eventually } from '../../kit/eventually.js';
-import { Cluster, group } from '../../harness/cluster/cluster.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { Cluster, group } from '../../harness/cluster/cluster.ts';
 
 const timers = 100_000;
 const batch = 1_000;

@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { parse } from 'csv-parse/sync';
-import { jobType } from '../../../services/task-tracker/job-type.js';
-import { type Ended, lts } from '../../kit/lts.js';
-import { realNames } from '../../kit/real-names.js';
-import { nameOf, open, page, shows, suite, useDeskPage, yearly } from '../../harness/console/desk-page.js';
-import { choose } from '../../harness/console/desk.js';
+import { jobType } from '../../../services/task-tracker/job-type.ts';
+import { type Ended, lts } from '../../kit/lts.ts';
+import { realNames } from '../../kit/real-names.ts';
+import { nameOf, open, page, shows, suite, useDeskPage, yearly } from '../../harness/console/desk-page.ts';
+import { choose } from '../../harness/console/desk.ts';
 
 useDeskPage();
 

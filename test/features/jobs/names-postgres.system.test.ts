@@ -1,6 +1,6 @@
 import { afterAll, beforeAll } from 'vitest';
-import { type Postgres, startPostgres } from '../../kit/postgres.js';
-import { describeNames } from './names-suite.js';
+import { type Postgres, startPostgres } from '../../kit/postgres.ts';
+import { describeNames } from './names-suite.ts';
 
 let postgres: Postgres;
 beforeAll(async () => void (postgres = await startPostgres()));

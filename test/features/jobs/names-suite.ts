@@ -3,11 +3,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
-import { Scheduler } from '../../../services/embedded/index.js';
-import type { Instance, JobClient, JobFilter, JobInput } from '../../../services/job-client/index.js';
-import { durable, Outcome, type Runner } from '../../../services/task-tracker/index.js';
-import { eventually } from '../../kit/eventually.js';
-import { realNames, realStepNames } from '../../kit/real-names.js';
+import { Scheduler } from '../../../services/embedded/index.ts';
+import type { Instance, JobClient, JobFilter, JobInput } from '../../../services/job-client/index.ts';
+import { durable, Outcome, type Runner } from '../../../services/task-tracker/index.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { realNames, realStepNames } from '../../kit/real-names.ts';
 
 const partNames = [...realNames, ' with spaces '];
 const printTask = 'process.stdout.write(process.env.JOB_TASK_ID)';

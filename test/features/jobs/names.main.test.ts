@@ -1,3 +1,3 @@
-import { describeNames } from './names-suite.js';
+import { describeNames } from './names-suite.ts';
 
 describeNames(() => ({}));

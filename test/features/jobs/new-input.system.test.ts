@@ -1,12 +1,12 @@
 /** New input that would be ignored or misread is refused. What is stored goes on. */
 import { randomFillSync } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
-import type { PlayedScheduler } from '../../../services/embedded/test-scheduler.js';
-import type { JobInput } from '../../../services/job-client/index.js';
-import { jobType } from '../../../services/task-tracker/job-type.js';
-import { idGenerator } from '../../../shared/ids.js';
-import { type Flow, scene, step } from '../../harness/played/scene.js';
-import { submitKept } from '../../kit/submit-kept.js';
+import type { PlayedScheduler } from '../../../services/embedded/test-scheduler.ts';
+import type { JobInput } from '../../../services/job-client/index.ts';
+import { jobType } from '../../../services/task-tracker/job-type.ts';
+import { idGenerator } from '../../../shared/ids.ts';
+import { type Flow, scene, step } from '../../harness/played/scene.ts';
+import { submitKept } from '../../kit/submit-kept.ts';
 
 const name = { task_id: 't', node_group: 'g' };
 const payout = (wait: object): { workflow: Flow } => ({

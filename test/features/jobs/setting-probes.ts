@@ -1,6 +1,6 @@
-import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import type { JobFieldName } from '../../../shared/job/job-field.js';
-import { minuteMs, startTime } from '../../harness/played/stage.js';
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { JobFieldName } from '../../../shared/job/job-field.ts';
+import { minuteMs, startTime } from '../../harness/played/stage.ts';
 
 /** A setting, with the circumstances in which it should make a difference. */
 export interface Probe {

@@ -6,18 +6,18 @@ import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { type handleUnaryCall, Server, ServerCredentials } from '@grpc/grpc-js';
 import { expect, it, onTestFinished } from 'vitest';
-import type { JobClient, JobInput } from '../../../services/job-client/index.js';
-import { policyOf } from '../../../services/job-tracker/core/admit/run-policy.js';
-import { type RunnerContext, stream } from '../../../services/task-tracker/index.js';
-import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { fieldsWhere, jobFieldNamed } from '../../../shared/job/job-fields.js';
-import { withEndlessRepeat } from '../../../shared/job/library/shorthands.js';
-import type { Logger } from '../../../shared/log/logger.js';
-import { planOf } from '../../../shared/schedule/schedule-plan.js';
-import { played } from '../../kit/played.js';
-import { mark, names, type Probe, probes } from './setting-probes.js';
-import { type Host, minuteMs, Stage } from '../../harness/played/stage.js';
+import type { JobClient, JobInput } from '../../../services/job-client/index.ts';
+import { policyOf } from '../../../services/job-tracker/core/admit/run-policy.ts';
+import { type RunnerContext, stream } from '../../../services/task-tracker/index.ts';
+import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import { fieldsWhere, jobFieldNamed } from '../../../shared/job/job-fields.ts';
+import { withEndlessRepeat } from '../../../shared/job/library/shorthands.ts';
+import type { Logger } from '../../../shared/log/logger.ts';
+import { planOf } from '../../../shared/schedule/schedule-plan.ts';
+import { played } from '../../kit/played.ts';
+import { mark, names, type Probe, probes } from './setting-probes.ts';
+import { type Host, minuteMs, Stage } from '../../harness/played/stage.ts';
 
 /** In a step, false stands for an unset flag, so the one flag that is true by default is tried as true. */
 const inStep = (job: Job, node_group = ''): Job => ({

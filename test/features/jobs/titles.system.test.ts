@@ -1,10 +1,10 @@
 // System parts: none.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { JobFilter } from '../../../services/job-client/index.js';
+import type { JobFilter } from '../../../services/job-client/index.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { storesFor } from '../../kit/sized.js';
-import { group, Suite } from '../../harness/one-process/suite.js';
+import { storesFor } from '../../kit/sized.ts';
+import { group, Suite } from '../../harness/one-process/suite.ts';
 
 describe.each(storesFor('sqlite'))('titles and descriptions on %s', (store) => {
   const suite = new Suite();

@@ -1,12 +1,12 @@
 /** Jobs in the spellings of other tools, and what the command shows of them. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { type Ended, lts } from '../../kit/lts.js';
+import { type Ended, lts } from '../../kit/lts.ts';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { demandedCapabilities } from '../../../shared/job/job-tree.js';
-import { amountsOf, resourcesCheck } from '../../../shared/job/resources.js';
-import { Suite } from '../../harness/one-process/suite.js';
+import { demandedCapabilities } from '../../../shared/job/job-tree.ts';
+import { amountsOf, resourcesCheck } from '../../../shared/job/resources.ts';
+import { Suite } from '../../harness/one-process/suite.ts';
 
 const suite = new Suite();
 beforeAll(() => suite.start('sqlite'));

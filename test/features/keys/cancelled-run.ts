@@ -1,8 +1,8 @@
 /** A key with one place, whose run is cancelled while one of its steps is slow to stop. */
 import { onTestFinished } from 'vitest';
-import type { JobClient, JobInput } from '../../../services/job-client/index.js';
-import { type Runner, TaskTracker } from '../../../services/task-tracker/index.js';
-import { eventually } from '../../kit/eventually.js';
+import type { JobClient, JobInput } from '../../../services/job-client/index.ts';
+import { type Runner, TaskTracker } from '../../../services/task-tracker/index.ts';
+import { eventually } from '../../kit/eventually.ts';
 
 const key = { node_group: 'shop', limit_key: 'customer' };
 const run = { node_group: 'shop', task_id: 'order' };

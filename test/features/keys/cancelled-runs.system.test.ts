@@ -1,8 +1,8 @@
 // System parts: none.
 import { describe, expect, it } from 'vitest';
-import { eventually } from '../../kit/eventually.js';
-import { played } from '../../kit/played.js';
-import { CancelledRun, heldUntilStepEnds, withNestedStep, withStepElsewhere } from './cancelled-run.js';
+import { eventually } from '../../kit/eventually.ts';
+import { played } from '../../kit/played.ts';
+import { CancelledRun, heldUntilStepEnds, withNestedStep, withStepElsewhere } from './cancelled-run.ts';
 
 async function start(): Promise<CancelledRun> {
   const lts = await played({});

@@ -1,12 +1,12 @@
 import { join } from 'node:path';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
-import { eventually } from '../../kit/eventually.js';
-import { openPage, startBrowser, usualView } from '../../harness/console/browser.js';
-import { fill } from '../../harness/console/desk.js';
-import { faultsOf } from '../../harness/console/page-faults.js';
-import { type ConsoleCluster, startEmptyCluster } from '../../harness/console/clusters.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { openPage, startBrowser, usualView } from '../../harness/console/browser.ts';
+import { fill } from '../../harness/console/desk.ts';
+import { faultsOf } from '../../harness/console/page-faults.ts';
+import { type ConsoleCluster, startEmptyCluster } from '../../harness/console/clusters.ts';
 
 const group = { node_group: 'demo' };
 const sleeping = { ...group, type: 'sleep', payload: '1h' };

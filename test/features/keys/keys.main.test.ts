@@ -2,9 +2,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { eventually } from '../../kit/eventually.js';
-import { storesFor } from '../../kit/sized.js';
-import { group, otherGroup, stateOf, Suite } from '../../harness/one-process/suite.js';
+import { eventually } from '../../kit/eventually.ts';
+import { storesFor } from '../../kit/sized.ts';
+import { group, otherGroup, stateOf, Suite } from '../../harness/one-process/suite.ts';
 
 describe.each(storesFor('sqlite'))('keys on %s', (store) => {
   const suite = new Suite();

@@ -1,7 +1,7 @@
 // System parts: postgres.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { group, Suite } from '../../harness/one-process/suite.js';
-import { storesFor } from '../../kit/sized.js';
+import { group, Suite } from '../../harness/one-process/suite.ts';
+import { storesFor } from '../../kit/sized.ts';
 
 describe.each(storesFor('postgres'))('runs by key on %s', (store) => {
   const suite = new Suite();

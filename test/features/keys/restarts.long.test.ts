@@ -1,17 +1,17 @@
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { Cluster, ClusterOptions } from '../../harness/cluster/cluster.js';
-import { eventually } from '../../kit/eventually.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { heldUntilStepEnds, withStepElsewhere } from './cancelled-run.js';
+import type { Cluster, ClusterOptions } from '../../harness/cluster/cluster.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { heldUntilStepEnds, withStepElsewhere } from './cancelled-run.ts';
 import {
   effectsAcrossKill,
   effectsOfNestedPartAcrossKill,
   effectsOfRetryAcrossKill,
   startOnCluster,
-} from './restarts.js';
-import { heldUntilPartEnds } from './retrying-run.js';
+} from './restarts.ts';
+import { heldUntilPartEnds } from './retrying-run.ts';
 
 const runners = fileURLToPath(new URL('endless-runner.js', import.meta.url));
 

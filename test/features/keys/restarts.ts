@@ -1,8 +1,8 @@
 import { onTestFinished } from 'vitest';
-import { JobClient } from '../../../services/job-client/index.js';
-import { Cluster, type ClusterOptions } from '../../harness/cluster/cluster.js';
-import { CancelledRun, withNestedStep } from './cancelled-run.js';
-import { RetryingRun } from './retrying-run.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { Cluster, type ClusterOptions } from '../../harness/cluster/cluster.ts';
+import { CancelledRun, withNestedStep } from './cancelled-run.ts';
+import { RetryingRun } from './retrying-run.ts';
 
 async function startCluster(
   options: ClusterOptions,

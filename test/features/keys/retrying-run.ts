@@ -1,8 +1,8 @@
 /** A key with one place, whose run fails its first attempt while its part goes on. */
 import { onTestFinished } from 'vitest';
-import type { JobClient, JobInput } from '../../../services/job-client/index.js';
-import { type Runner, TaskTracker } from '../../../services/task-tracker/index.js';
-import { eventually } from '../../kit/eventually.js';
+import type { JobClient, JobInput } from '../../../services/job-client/index.ts';
+import { type Runner, TaskTracker } from '../../../services/task-tracker/index.ts';
+import { eventually } from '../../kit/eventually.ts';
 
 export const key = { node_group: 'shop', limit_key: 'customer' } as const;
 export const run = { node_group: 'shop', task_id: 'order' } as const;

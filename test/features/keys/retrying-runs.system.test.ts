@@ -1,9 +1,9 @@
 // System parts: none.
 import { describe, expect, it } from 'vitest';
-import type { TestScheduler } from '../../../services/embedded/testing.js';
-import { eventually } from '../../kit/eventually.js';
-import { played } from '../../kit/played.js';
-import { heldUntilPartEnds, key, RetryingRun, run } from './retrying-run.js';
+import type { TestScheduler } from '../../../services/embedded/testing.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { played } from '../../kit/played.ts';
+import { heldUntilPartEnds, key, RetryingRun, run } from './retrying-run.ts';
 
 const whileRunning = { whileRunning: true };
 

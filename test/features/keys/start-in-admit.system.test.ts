@@ -1,8 +1,8 @@
 // System parts: none.
 import { expect, it } from 'vitest';
-import type { NewJob } from '../../../services/job-client/index.js';
-import { eventually } from '../../kit/eventually.js';
-import { played } from '../../kit/played.js';
+import type { NewJob } from '../../../services/job-client/index.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { played } from '../../kit/played.ts';
 
 const node_group = 'shop';
 

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { jobType } from '../../../services/task-tracker/job-type.js';
-import { scene, step } from '../../harness/played/scene.js';
-import { submitKept } from '../../kit/submit-kept.js';
+import { jobType } from '../../../services/task-tracker/job-type.ts';
+import { scene, step } from '../../harness/played/scene.ts';
+import { submitKept } from '../../kit/submit-kept.ts';
 
 const fixed = jobType({ type: 'default', node_group: 'g', limit_key: 'k' });
 const computed = jobType<string>({ type: 'default', node_group: 'g', limit_key: (name) => name });

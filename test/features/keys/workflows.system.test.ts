@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { Outcome } from '../../../services/task-tracker/index.js';
-import { type RestartableScene, restartableScene, task } from '../../harness/played/effects.js';
+import { Outcome } from '../../../services/task-tracker/index.ts';
+import { type RestartableScene, restartableScene, task } from '../../harness/played/effects.ts';
 
 const key = { node_group: 'g', limit_key: 'k' };
 

@@ -2,11 +2,11 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, describe, expect, it } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
-import { eventually } from '../../kit/eventually.js';
-import { Cluster, group, type Tracker } from '../../harness/cluster/cluster.js';
-import { conclude } from '../../harness/cluster/conclude.js';
-import { Load } from '../../harness/cluster/load.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { Cluster, group, type Tracker } from '../../harness/cluster/cluster.ts';
+import { conclude } from '../../harness/cluster/conclude.ts';
+import { Load } from '../../harness/cluster/load.ts';
 
 /** The command itself, against one tracker. */
 async function lts(tracker: Tracker, ...args: string[]): Promise<unknown> {

@@ -1,6 +1,6 @@
 // System parts: none.
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { stateOf, Suite } from '../../harness/one-process/suite.js';
+import { stateOf, Suite } from '../../harness/one-process/suite.ts';
 
 const suite = new Suite();
 beforeAll(() => suite.start('sqlite'));

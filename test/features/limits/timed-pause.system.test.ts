@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { Office } from '../../harness/played/office.js';
-import { minuteMs } from '../../harness/played/stage.js';
+import { Office } from '../../harness/played/office.ts';
+import { minuteMs } from '../../harness/played/stage.ts';
 
 it('a timed pause holds work over a restart and ends by itself, unless the group is paused without an end', async () => {
   const office = await Office.open();

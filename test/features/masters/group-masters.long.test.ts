@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { JobClient, type Mastership } from '../../../services/job-client/index.js';
-import { eventually } from '../../kit/eventually.js';
-import type { ServiceProcess } from '../../kit/service-process.js';
-import { Cluster } from '../../harness/cluster/cluster.js';
+import { JobClient, type Mastership } from '../../../services/job-client/index.ts';
+import { eventually } from '../../kit/eventually.ts';
+import type { ServiceProcess } from '../../kit/service-process.ts';
+import { Cluster } from '../../harness/cluster/cluster.ts';
 
 const graceMs = 7_000;
 

@@ -2,11 +2,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { serverName } from '../../../shared/access/access.js';
-import { lts } from '../../kit/lts.js';
-import { lastingPort } from '../../kit/ports.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { Prometheus } from '../../harness/deploy/prometheus.js';
+import { serverName } from '../../../shared/access/access.ts';
+import { lts } from '../../kit/lts.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { Prometheus } from '../../harness/deploy/prometheus.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lts-metrics-'));
 const token = 'token-of-the-metrics';

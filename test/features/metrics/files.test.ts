@@ -2,8 +2,8 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { families } from '../../../shared/metrics/families.js';
-import { packageRoot } from '../../../shared/package-root.js';
+import { families } from '../../../shared/metrics/families.ts';
+import { packageRoot } from '../../../shared/package-root.ts';
 import {
   composeFiles,
   deployText,
@@ -12,8 +12,8 @@ import {
   readManifests,
   readPodSettings,
   withMetrics,
-} from '../../harness/deploy/deploy-files.js';
-import { dashboardQueries, ruleQueries, scalingQueries } from './shipped-queries.js';
+} from '../../harness/deploy/deploy-files.ts';
+import { dashboardQueries, ruleQueries, scalingQueries } from './shipped-queries.ts';
 
 it.each([
   ['dashboard', dashboardQueries],

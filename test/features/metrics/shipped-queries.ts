@@ -1,5 +1,5 @@
 import { parse } from 'yaml';
-import { deployText } from '../../harness/deploy/deploy-files.js';
+import { deployText } from '../../harness/deploy/deploy-files.ts';
 
 /** Returns the values of all members with this name, at any depth of a file of deploy/metrics/. */
 function valuesIn(file: string, key: string): string[] {

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { TrackerMetrics } from '../../../services/job-tracker/operations/metrics.js';
-import { eventually } from '../../kit/eventually.js';
-import { RepairFixture } from '../../harness/tracker/repair-fixture.js';
-import { samplesOf } from '../../harness/deploy/samples.js';
+import { TrackerMetrics } from '../../../services/job-tracker/operations/metrics.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { RepairFixture } from '../../harness/tracker/repair-fixture.ts';
+import { samplesOf } from '../../harness/deploy/samples.ts';
 
 let fixture: RepairFixture;
 beforeEach(async () => void (fixture = await RepairFixture.start()));

@@ -1,8 +1,8 @@
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { eventually } from '../../kit/eventually.js';
-import { openPage, startBrowser, usualView, type View } from '../../harness/console/browser.js';
-import { type ConsoleCluster, startSampleCluster } from '../../harness/console/clusters.js';
+import { eventually } from '../../kit/eventually.ts';
+import { openPage, startBrowser, usualView, type View } from '../../harness/console/browser.ts';
+import { type ConsoleCluster, startSampleCluster } from '../../harness/console/clusters.ts';
 
 let browser: Browser;
 let cluster: ConsoleCluster;

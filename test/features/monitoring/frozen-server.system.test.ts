@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client } from '@grpc/grpc-js';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { openClient } from '../../../shared/grpc/channel.js';
-import type { UnaryName } from '../../../shared/grpc/methods.js';
-import { answerOf, startCall } from '../../../shared/grpc/unary-call.js';
-import { stateOf, Suite } from '../../harness/one-process/suite.js';
-import { ServiceProcess } from '../../kit/service-process.js';
+import { openClient } from '../../../shared/grpc/channel.ts';
+import type { UnaryName } from '../../../shared/grpc/methods.ts';
+import { answerOf, startCall } from '../../../shared/grpc/unary-call.ts';
+import { stateOf, Suite } from '../../harness/one-process/suite.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
 
 const suite = new Suite();
 beforeAll(() => suite.start('sqlite'));

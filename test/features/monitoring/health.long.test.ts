@@ -1,7 +1,7 @@
 // System parts: none.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { eventually } from '../../kit/eventually.js';
-import { group, otherGroup, Suite } from '../../harness/one-process/suite.js';
+import { eventually } from '../../kit/eventually.ts';
+import { group, otherGroup, Suite } from '../../harness/one-process/suite.ts';
 
 describe.each(['sqlite', 'postgres'] as const)('the health of runs and schedules on %s', (store) => {
   const suite = new Suite();

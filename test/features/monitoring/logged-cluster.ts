@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { eventually } from '../../kit/eventually.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { Cluster, type ClusterOptions } from '../../harness/cluster/cluster.js';
-import { Load } from '../../harness/cluster/load.js';
+import { eventually } from '../../kit/eventually.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { Cluster, type ClusterOptions } from '../../harness/cluster/cluster.ts';
+import { Load } from '../../harness/cluster/load.ts';
 
 /** A cluster with a worker, a gateway, and a client of that gateway that receives results. */
 export interface LoggedCluster {

@@ -2,10 +2,10 @@
 import { join } from 'node:path';
 import Database from 'better-sqlite3';
 import { afterEach, describe, expect, it } from 'vitest';
-import { systemClock } from '../../../shared/time/clock.js';
-import { Caller } from '../../harness/protocol/caller.js';
-import { eventually } from '../../kit/eventually.js';
-import { Cluster } from '../../harness/cluster/cluster.js';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { Caller } from '../../harness/protocol/caller.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { Cluster } from '../../harness/cluster/cluster.ts';
 
 const jobs = 50;
 

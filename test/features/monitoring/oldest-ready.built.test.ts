@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { listQueues } from '../../../services/job-tracker/operations/status/list-queues.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { checkJob } from '../../../shared/job/check-job.js';
-import { RepairFixture } from '../../harness/tracker/repair-fixture.js';
+import { listQueues } from '../../../services/job-tracker/operations/status/list-queues.ts';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
+import { checkJob } from '../../../shared/job/check-job.ts';
+import { RepairFixture } from '../../harness/tracker/repair-fixture.ts';
 
 let fixture: RepairFixture;
 beforeEach(async () => void (fixture = await RepairFixture.start()));

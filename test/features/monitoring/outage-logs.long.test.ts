@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { eventually } from '../../kit/eventually.js';
-import { endOfOutage, startLoggedCluster, watchWarnings } from './logged-cluster.js';
+import { eventually } from '../../kit/eventually.ts';
+import { endOfOutage, startLoggedCluster, watchWarnings } from './logged-cluster.ts';
 
 it('a restart of ZooKeeper logs its cause without advice on TLS, and its end', async () => {
   const { cluster } = await startLoggedCluster({ zookeeper: true });

@@ -1,7 +1,7 @@
 // System parts: postgres.
 import { expect, it } from 'vitest';
-import { eventually } from '../../kit/eventually.js';
-import { endOfOutage, startLoggedCluster, watchWarnings } from './logged-cluster.js';
+import { eventually } from '../../kit/eventually.ts';
+import { endOfOutage, startLoggedCluster, watchWarnings } from './logged-cluster.ts';
 
 it('a planned stop logs no warning, and an outage of the store logs its start and its end', async () => {
   const { cluster, worker, gateway, load, runJob } = await startLoggedCluster(

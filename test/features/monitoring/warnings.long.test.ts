@@ -2,12 +2,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
-import { startTracker, startTrackerAndGateway } from '../../harness/protocol/tracker-and-gateway.js';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { lastingPort } from '../../kit/ports.js';
-import { ServiceProcess } from '../../kit/service-process.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { startTracker, startTrackerAndGateway } from '../../harness/protocol/tracker-and-gateway.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
 
 function start(...words: string[]): ServiceProcess {
   const folder = mkdtempSync(join(tmpdir(), 'lts-warnings-'));

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
-import { eventually } from '../../kit/eventually.js';
-import { openPage, startBrowser, usualView } from '../../harness/console/browser.js';
-import { type ConsoleCluster, startEmptyCluster } from '../../harness/console/clusters.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { openPage, startBrowser, usualView } from '../../harness/console/browser.ts';
+import { type ConsoleCluster, startEmptyCluster } from '../../harness/console/clusters.ts';
 
 let browser: Browser;
 let cluster: ConsoleCluster;

@@ -1,4 +1,4 @@
-import { DoNotRetry, type RunnerContext, type Runners } from '../../../services/task-tracker/index.js';
+import { DoNotRetry, type RunnerContext, type Runners } from '../../../services/task-tracker/index.ts';
 
 const where = ({ namespace, job }: RunnerContext): string => `${namespace} ${job.nodeGroup}`;
 

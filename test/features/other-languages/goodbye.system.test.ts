@@ -1,10 +1,10 @@
 // System parts: none.
 // Workers that poll and leave, and the broadcasts that count them.
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { newId } from '../../../shared/ids.js';
-import { eventually } from '../../kit/eventually.js';
-import { type JsonTask, Poller } from '../../harness/one-process/poller.js';
-import { stateOf, Suite } from '../../harness/one-process/suite.js';
+import { newId } from '../../../shared/ids.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { type JsonTask, Poller } from '../../harness/one-process/poller.ts';
+import { stateOf, Suite } from '../../harness/one-process/suite.ts';
 
 const suite = new Suite();
 beforeAll(() => suite.start('sqlite', { hasConsole: true, settings: { lostAfter: '3s' } }));

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { JobClient } from '../../../services/job-client/index.js';
-import { Cluster, group } from '../../harness/cluster/cluster.js';
-import { eventually } from '../../kit/eventually.js';
-import { lastingPort } from '../../kit/ports.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { pythonWorker } from '../../harness/libraries/programs.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { Cluster, group } from '../../harness/cluster/cluster.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { pythonWorker } from '../../harness/libraries/programs.ts';
 
 /** A service that comes back at its address after a kill. */
 async function restartable(...words: string[]): Promise<{ address: string; killAndRestart: () => Promise<void> }> {

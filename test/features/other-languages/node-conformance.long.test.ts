@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import { describeConformance } from '../../harness/libraries/conformance/suite.js';
+import { describeConformance } from '../../harness/libraries/conformance/suite.ts';
 
 describeConformance({
   name: 'the Node.js library',

@@ -1,9 +1,9 @@
 // System parts: postgres.
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { eventually } from '../../kit/eventually.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { Poller } from '../../harness/one-process/poller.js';
-import { stateOf, Suite, type Work } from '../../harness/one-process/suite.js';
+import { eventually } from '../../kit/eventually.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { Poller } from '../../harness/one-process/poller.ts';
+import { stateOf, Suite, type Work } from '../../harness/one-process/suite.ts';
 
 describe.each(['sqlite', 'postgres'] as const)('workers that poll on %s', (store) => {
   const suite = new Suite();

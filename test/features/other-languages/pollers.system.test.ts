@@ -1,9 +1,9 @@
 // System parts: postgres.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { newId } from '../../../shared/ids.js';
-import { eventually } from '../../kit/eventually.js';
-import { Poller } from '../../harness/one-process/poller.js';
-import { stateOf, Suite } from '../../harness/one-process/suite.js';
+import { newId } from '../../../shared/ids.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { Poller } from '../../harness/one-process/poller.ts';
+import { stateOf, Suite } from '../../harness/one-process/suite.ts';
 
 describe.each(['sqlite', 'postgres'] as const)('a worker that polls with JSON on %s', (store) => {
   const suite = new Suite();

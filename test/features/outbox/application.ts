@@ -5,11 +5,11 @@ import {
   type NewJob,
   type Relay,
   outboxSchema,
-} from '../../../services/job-client/index.js';
-import type { LogEvent } from '../../../shared/log/events.js';
-import type { LogFields, Logger } from '../../../shared/log/logger.js';
-import { eventually } from '../../kit/eventually.js';
-import { insertOf, openDatabase, type OutboxDatabase } from '../../kit/outbox-database.js';
+} from '../../../services/job-client/index.ts';
+import type { LogEvent } from '../../../shared/log/events.ts';
+import type { LogFields, Logger } from '../../../shared/log/logger.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { insertOf, openDatabase, type OutboxDatabase } from '../../kit/outbox-database.ts';
 
 type Line = LogFields & { event: LogEvent; at: number };
 

@@ -1,13 +1,13 @@
 // The relay on a database that fails, or holds unusual rows.
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { newId } from '../../../services/job-client/index.js';
-import { submitStatements } from '../../../services/job-client/relay/submit-sql.js';
-import { Suite } from '../../harness/one-process/suite.js';
-import { eventually } from '../../kit/eventually.js';
-import { insertOf } from '../../kit/outbox-database.js';
-import { type Postgres, startPostgres } from '../../kit/postgres.js';
-import { type Application, openApplication, unserved } from './application.js';
+import { newId } from '../../../services/job-client/index.ts';
+import { submitStatements } from '../../../services/job-client/relay/submit-sql.ts';
+import { Suite } from '../../harness/one-process/suite.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { insertOf } from '../../kit/outbox-database.ts';
+import { type Postgres, startPostgres } from '../../kit/postgres.ts';
+import { type Application, openApplication, unserved } from './application.ts';
 
 const suite = new Suite();
 let postgres: Postgres;

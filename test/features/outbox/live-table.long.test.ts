@@ -3,16 +3,16 @@ import { once } from 'node:events';
 import { copyFileSync, renameSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { JobClient } from '../../../services/job-client/index.js';
-import { connectTimeoutMs } from '../../../services/job-client/relay/database/connection.js';
-import { connectPostgres } from '../../../services/job-client/relay/database/postgres-connection.js';
-import { readAddress } from '../../../shared/postgres/address.js';
-import { Cluster } from '../../harness/cluster/cluster.js';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { TcpProxy } from '../../kit/tcp-proxy.js';
-import { type Recorder, startRecorder } from './recorder.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { connectTimeoutMs } from '../../../services/job-client/relay/database/connection.ts';
+import { connectPostgres } from '../../../services/job-client/relay/database/postgres-connection.ts';
+import { readAddress } from '../../../shared/postgres/address.ts';
+import { Cluster } from '../../harness/cluster/cluster.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { TcpProxy } from '../../kit/tcp-proxy.ts';
+import { type Recorder, startRecorder } from './recorder.ts';
 import {
   createTables,
   type DatabaseKind,
@@ -20,7 +20,7 @@ import {
   openSession,
   type Session,
   startShopDatabase,
-} from './shop-database.js';
+} from './shop-database.ts';
 
 let cluster: Cluster;
 let recorder: Recorder;

@@ -1,12 +1,12 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest';
-import { Scheduler } from '../../../services/embedded/index.js';
-import { packageRoot } from '../../../shared/package-root.js';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { openDatabase, type OutboxDatabase } from '../../kit/outbox-database.js';
-import { type Postgres, startPostgres } from '../../kit/postgres.js';
-import { Application, installTimeoutMs } from '../../harness/deploy/application.js';
+import { Scheduler } from '../../../services/embedded/index.ts';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { openDatabase, type OutboxDatabase } from '../../kit/outbox-database.ts';
+import { type Postgres, startPostgres } from '../../kit/postgres.ts';
+import { Application, installTimeoutMs } from '../../harness/deploy/application.ts';
 
 // Its package.json stays at Prisma's CLI 7, since @prisma/client has no release 8.
 const app = new Application('orms');

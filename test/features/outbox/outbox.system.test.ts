@@ -10,13 +10,13 @@ import {
   type RefusedRow,
   type Relay,
   outboxSchema,
-} from '../../../services/job-client/index.js';
-import { jobType } from '../../../services/task-tracker/job-type.js';
-import { eventually } from '../../kit/eventually.js';
-import { insertOf, openDatabase, type OutboxDatabase } from '../../kit/outbox-database.js';
-import { type Postgres, startPostgres } from '../../kit/postgres.js';
-import { sized, storesFor } from '../../kit/sized.js';
-import { group, stateOf, Suite } from '../../harness/one-process/suite.js';
+} from '../../../services/job-client/index.ts';
+import { jobType } from '../../../services/task-tracker/job-type.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { insertOf, openDatabase, type OutboxDatabase } from '../../kit/outbox-database.ts';
+import { type Postgres, startPostgres } from '../../kit/postgres.ts';
+import { sized, storesFor } from '../../kit/sized.ts';
+import { group, stateOf, Suite } from '../../harness/one-process/suite.ts';
 
 const echo = jobType({ type: 'echo', node_group: group, payload: z.object({ order: z.number(), note: z.string() }) });
 const dayMs = 86_400_000;

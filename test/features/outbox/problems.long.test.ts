@@ -1,10 +1,10 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { Cluster } from '../../harness/cluster/cluster.js';
-import { startNoticeReceiver } from '../../kit/channels/notice-receiver.js';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { createTables, insertSql, openSession, startShopDatabase } from './shop-database.js';
+import { Cluster } from '../../harness/cluster/cluster.ts';
+import { startNoticeReceiver } from '../../kit/channels/notice-receiver.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { createTables, insertSql, openSession, startShopDatabase } from './shop-database.ts';
 
 it('refused rows, old rows and a relay that has stopped each cause a notice, until a relay runs or the outbox is retired', async () => {
   const cluster = await Cluster.start({ trackerArgs: ['--channel-targets', '127.0.0.1'] });

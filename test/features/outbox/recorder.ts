@@ -1,4 +1,4 @@
-import { type RunnerContext, TaskTracker } from '../../../services/task-tracker/index.js';
+import { type RunnerContext, TaskTracker } from '../../../services/task-tracker/index.ts';
 
 /** A worker that records the payload of each job that it runs. */
 export interface Recorder {

@@ -1,12 +1,12 @@
 // Relays, the scheduler and the database are killed while an application commits and rolls back orders.
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { systemClock } from '../../../shared/time/clock.js';
-import { Cluster } from '../../harness/cluster/cluster.js';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { startRecorder } from './recorder.js';
-import { createTables, type DatabaseKind, insertSql, openSession, startShopDatabase } from './shop-database.js';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { Cluster } from '../../harness/cluster/cluster.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { startRecorder } from './recorder.ts';
+import { createTables, type DatabaseKind, insertSql, openSession, startShopDatabase } from './shop-database.ts';
 
 const keys = ['anna', 'ben', '陈静'];
 let cluster: Cluster;

@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import Database from 'better-sqlite3';
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
-import { Scheduler } from '../../../services/embedded/index.js';
-import { JobClient, type JobInput, type RefusedRow, outboxSchema } from '../../../services/job-client/index.js';
-import { jobType } from '../../../services/task-tracker/job-type.js';
-import { eventually } from '../../kit/eventually.js';
-import { insertOf } from '../../kit/outbox-database.js';
-import { lastingPort } from '../../kit/ports.js';
+import { Scheduler } from '../../../services/embedded/index.ts';
+import { JobClient, type JobInput, type RefusedRow, outboxSchema } from '../../../services/job-client/index.ts';
+import { jobType } from '../../../services/task-tracker/job-type.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { insertOf } from '../../kit/outbox-database.ts';
+import { lastingPort } from '../../kit/ports.ts';
 
 const fields = { node_group: 'shop', task_id: (order: number) => `order-${order}` };
 const mail = jobType<number>({ type: 'mail', ...fields });

@@ -2,9 +2,9 @@
 import { unlinkSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { JobClient } from '../../../services/job-client/index.js';
-import { submitStatements } from '../../../services/job-client/relay/submit-sql.js';
-import { insertOf, openDatabase } from '../../kit/outbox-database.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { submitStatements } from '../../../services/job-client/relay/submit-sql.ts';
+import { insertOf, openDatabase } from '../../kit/outbox-database.ts';
 
 export interface ReplicaSettings {
   name: string;

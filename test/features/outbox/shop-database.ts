@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import Sqlite from 'better-sqlite3';
 import { createConnection } from 'mysql2/promise';
 import pg from 'pg';
-import { lts } from '../../kit/lts.js';
-import { startMysql } from '../../kit/mysql.js';
-import { startPostgres } from '../../kit/postgres.js';
+import { lts } from '../../kit/lts.ts';
+import { startMysql } from '../../kit/mysql.ts';
+import { startPostgres } from '../../kit/postgres.ts';
 
 export type DatabaseKind = 'sqlite' | 'postgres' | 'mariadb' | 'mysql';
 

@@ -3,14 +3,14 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
-import { JobClient, newId, outboxRow } from '../../../services/job-client/index.js';
-import { jobType } from '../../../services/task-tracker/job-type.js';
-import { Cluster } from '../../harness/cluster/cluster.js';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { sized } from '../../kit/sized.js';
-import { type Recorder, startRecorder } from './recorder.js';
+import { JobClient, newId, outboxRow } from '../../../services/job-client/index.ts';
+import { jobType } from '../../../services/task-tracker/job-type.ts';
+import { Cluster } from '../../harness/cluster/cluster.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { sized } from '../../kit/sized.ts';
+import { type Recorder, startRecorder } from './recorder.ts';
 import {
   createTables,
   type DatabaseKind,
@@ -19,7 +19,7 @@ import {
   type Session,
   type ShopDatabase,
   startShopDatabase,
-} from './shop-database.js';
+} from './shop-database.ts';
 
 const dayMs = 86_400_000;
 const kinds = sized<DatabaseKind[]>(['sqlite', 'postgres', 'mariadb'], ['sqlite', 'postgres', 'mariadb', 'mysql']);

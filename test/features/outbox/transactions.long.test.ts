@@ -1,10 +1,10 @@
 // The transactions of an application have the same outcomes with a relay as without one.
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { JobClient } from '../../../services/job-client/index.js';
-import { Cluster } from '../../harness/cluster/cluster.js';
-import { eventually } from '../../kit/eventually.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { startRecorder } from './recorder.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { Cluster } from '../../harness/cluster/cluster.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { startRecorder } from './recorder.ts';
 import {
   createTables,
   type DatabaseKind,
@@ -12,7 +12,7 @@ import {
   openSession,
   type Session,
   startShopDatabase,
-} from './shop-database.js';
+} from './shop-database.ts';
 
 let cluster: Cluster;
 

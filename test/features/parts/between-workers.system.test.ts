@@ -1,9 +1,9 @@
 import { once } from 'node:events';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { CancelledRuns } from '../../../services/job-tracker/core/complete/cancelled-runs.js';
-import { DoNotRetry, Outcome, RetryLater, type Runner } from '../../../services/task-tracker/index.js';
-import { eventually } from '../../kit/eventually.js';
-import { type Scene, scene, step } from '../../harness/played/scene.js';
+import { CancelledRuns } from '../../../services/job-tracker/core/complete/cancelled-runs.ts';
+import { DoNotRetry, Outcome, RetryLater, type Runner } from '../../../services/task-tracker/index.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { type Scene, scene, step } from '../../harness/played/scene.ts';
 
 const job = { task_id: 't', node_group: 'g', type: 'work' };
 

@@ -1,10 +1,10 @@
 // Needs Linux or macOS: it runs sh.
 // System parts: none.
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { eventually } from '../../kit/eventually.js';
-import { storesFor } from '../../kit/sized.js';
-import { stateOf, Suite } from '../../harness/one-process/suite.js';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { storesFor } from '../../kit/sized.ts';
+import { stateOf, Suite } from '../../harness/one-process/suite.ts';
 
 describe.each(storesFor('sqlite'))('on %s,', (store) => {
   const suite = new Suite();

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import type { TestScheduler } from '../../../services/embedded/testing.js';
-import type { JobInput } from '../../../services/job-client/index.js';
-import type { NamedPart, Runners } from '../../../services/task-tracker/index.js';
-import { played } from '../../kit/played.js';
+import type { TestScheduler } from '../../../services/embedded/testing.ts';
+import type { JobInput } from '../../../services/job-client/index.ts';
+import type { NamedPart, Runners } from '../../../services/task-tracker/index.ts';
+import { played } from '../../kit/played.ts';
 
 const group = 'g';
 const busily = { whileRunning: true };

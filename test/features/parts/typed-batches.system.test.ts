@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
-import { Scheduler } from '../../../services/embedded/index.js';
-import { runOnce } from '../../../services/embedded/testing.js';
-import { type NamedPart, Outcome, type Runner } from '../../../services/task-tracker/index.js';
-import { jobType } from '../../../services/task-tracker/job-type.js';
-import { played } from '../../kit/played.js';
+import { Scheduler } from '../../../services/embedded/index.ts';
+import { runOnce } from '../../../services/embedded/testing.ts';
+import { type NamedPart, Outcome, type Runner } from '../../../services/task-tracker/index.ts';
+import { jobType } from '../../../services/task-tracker/job-type.ts';
+import { played } from '../../kit/played.ts';
 
 const job = { task_id: 'month', node_group: 'g', type: 'month' };
 const double = jobType({ type: 'double', node_group: 'g', payload: z.number() });

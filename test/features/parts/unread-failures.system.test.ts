@@ -7,8 +7,8 @@ import {
   Outcome,
   type Runner,
   type RunnerWithOptions,
-} from '../../../services/task-tracker/index.js';
-import { played } from '../../kit/played.js';
+} from '../../../services/task-tracker/index.ts';
+import { played } from '../../kit/played.ts';
 
 const parts = ['ada', 'bob'].map((name) => ({ name, type: 'charge', payload: name }));
 const name = { node_group: 'shop', task_id: 'bill' };

@@ -1,7 +1,7 @@
 /** Ordinary ways to bill a period twice or never. In 2091, 1 April, 1 July and 30 September are Sundays. */
-import { played } from '../../kit/played.js';
+import { played } from '../../kit/played.ts';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { dayMs, type Fields, Office, timeOf } from '../../harness/played/office.js';
+import { dayMs, type Fields, Office, timeOf } from '../../harness/played/office.ts';
 
 let office: Office;
 beforeEach(async () => void (office = await Office.open()));

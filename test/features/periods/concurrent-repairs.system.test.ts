@@ -1,9 +1,9 @@
 /** Two requests that repair the same failure at the same moment must do its work once. */
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { JobInput } from '../../../services/job-client/index.js';
-import { Payouts } from '../../harness/played/payouts.js';
-import { Office, timeOf } from '../../harness/played/office.js';
-import { minuteMs } from '../../harness/played/stage.js';
+import type { JobInput } from '../../../services/job-client/index.ts';
+import { Payouts } from '../../harness/played/payouts.ts';
+import { Office, timeOf } from '../../harness/played/office.ts';
+import { minuteMs } from '../../harness/played/stage.ts';
 
 type Repair = (office: Office, failedId: string) => Promise<unknown>;
 

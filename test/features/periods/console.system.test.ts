@@ -1,12 +1,12 @@
 /** Periods in the command and the console: the grid, the dialog, Home, dismissing and skipping. */
 import { expect, it, onTestFinished } from 'vitest';
-import { eventually } from '../../kit/eventually.js';
-import { type Ended, lts } from '../../kit/lts.js';
-import { sized } from '../../kit/sized.js';
-import { openPage, usualView } from '../../harness/console/browser.js';
-import { choose } from '../../harness/console/desk.js';
-import { desk, nameOf, open, page, shows, suite, useDeskPage, yearly } from '../../harness/console/desk-page.js';
-import { faultsOf } from '../../harness/console/page-faults.js';
+import { eventually } from '../../kit/eventually.ts';
+import { type Ended, lts } from '../../kit/lts.ts';
+import { sized } from '../../kit/sized.ts';
+import { openPage, usualView } from '../../harness/console/browser.ts';
+import { choose } from '../../harness/console/desk.ts';
+import { desk, nameOf, open, page, shows, suite, useDeskPage, yearly } from '../../harness/console/desk-page.ts';
+import { faultsOf } from '../../harness/console/page-faults.ts';
 
 useDeskPage();
 

@@ -1,6 +1,6 @@
 /** A schedule that gets a data period must not repeat the work of its last run without one. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { type Fields, Office } from '../../harness/played/office.js';
+import { type Fields, Office } from '../../harness/played/office.ts';
 
 let office: Office;
 beforeEach(async () => void (office = await Office.open()));

@@ -1,9 +1,9 @@
 /** A period that has had a run gets another chance: by a new schedule of the same name, or by a leader. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { Runner } from '../../../services/task-tracker/index.js';
-import { newId } from '../../../shared/ids.js';
-import type { PlayedWorker } from '../../harness/played/stage.js';
-import { type Fields, Office, timeOf } from '../../harness/played/office.js';
+import type { Runner } from '../../../services/task-tracker/index.ts';
+import { newId } from '../../../shared/ids.ts';
+import type { PlayedWorker } from '../../harness/played/stage.ts';
+import { type Fields, Office, timeOf } from '../../harness/played/office.ts';
 
 let office: Office;
 beforeEach(async () => void (office = await Office.open()));

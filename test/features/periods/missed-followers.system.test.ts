@@ -1,8 +1,8 @@
 /** A period that a leader has done and its follower has not must stay a problem, whose advice runs it. */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { MissingFollowers } from '../../../services/job-tracker/operations/problems/missing-followers.js';
-import { Office } from '../../harness/played/office.js';
-import { asTaskId } from '../../../shared/job/names/hashed-names.js';
+import { MissingFollowers } from '../../../services/job-tracker/operations/problems/missing-followers.ts';
+import { Office } from '../../harness/played/office.ts';
+import { asTaskId } from '../../../shared/job/names/hashed-names.ts';
 
 let office: Office;
 beforeEach(async () => {

@@ -1,8 +1,8 @@
 /** Operators name periods, see which are open, and skip a time. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import type { NewTrigger } from '../../../services/job-client/schedules/schedules.js';
-import { eventually } from '../../kit/eventually.js';
-import { Office, timeOf } from '../../harness/played/office.js';
+import type { NewTrigger } from '../../../services/job-client/schedules/schedules.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { Office, timeOf } from '../../harness/played/office.ts';
 
 let office: Office;
 beforeEach(async () => void (office = await Office.open()));

@@ -1,10 +1,10 @@
 /** A run with its own data is a sample for one customer, which leaves its period open, or the run of the whole period. */
 import { describe, expect, it } from 'vitest';
-import type { PlayedScheduler } from '../../../services/embedded/test-scheduler.js';
-import type { TestScheduler } from '../../../services/embedded/testing.js';
-import { textsOf } from '../../../shared/rerun/plan.js';
-import { eventually } from '../../kit/eventually.js';
-import { played } from '../../kit/played.js';
+import type { PlayedScheduler } from '../../../services/embedded/test-scheduler.ts';
+import type { TestScheduler } from '../../../services/embedded/testing.ts';
+import { textsOf } from '../../../shared/rerun/plan.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { played } from '../../kit/played.ts';
 
 const name = { task_id: 'bill', node_group: 'shop' };
 const november = { ...name, period: '2090-11', payload: '7' };

@@ -1,10 +1,10 @@
 /** A run that succeeds more than the retention after its submit must end, and start each follower once. */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { ScheduleControl } from '../../../services/job-tracker/features/schedules/edits/schedule-control.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { Payouts } from '../../harness/played/payouts.js';
-import { minuteMs } from '../../harness/played/stage.js';
-import { Office, timeOf } from '../../harness/played/office.js';
+import { ScheduleControl } from '../../../services/job-tracker/features/schedules/edits/schedule-control.ts';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { Payouts } from '../../harness/played/payouts.ts';
+import { minuteMs } from '../../harness/played/stage.ts';
+import { Office, timeOf } from '../../harness/played/office.ts';
 
 let office: Office;
 beforeEach(async () => {

@@ -1,6 +1,6 @@
 /** Backfills, warnings and problems must agree on which periods are done, after deletes and the retention. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { dayMs, type Fields, Office, timeOf } from '../../harness/played/office.js';
+import { dayMs, type Fields, Office, timeOf } from '../../harness/played/office.ts';
 
 let office: Office;
 beforeEach(async () => void (office = await Office.open()));

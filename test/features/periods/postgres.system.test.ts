@@ -1,9 +1,9 @@
 import pg from 'pg';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
-import { type Postgres, startPostgres } from '../../kit/postgres.js';
-import { sized } from '../../kit/sized.js';
-import { checkTroubledMonths } from './troubled-months.js';
-import { checkYears } from './years.js';
+import { type Postgres, startPostgres } from '../../kit/postgres.ts';
+import { sized } from '../../kit/sized.ts';
+import { checkTroubledMonths } from './troubled-months.ts';
+import { checkYears } from './years.ts';
 
 let postgres: Postgres;
 beforeAll(async () => void (postgres = await startPostgres()));

@@ -3,10 +3,10 @@
  * so nothing may be paid twice. In the end, retries of the failed work must pay all.
  */
 import { expect, it } from 'vitest';
-import type { Instance } from '../../../services/job-client/index.js';
-import { sized } from '../../kit/sized.js';
-import { Random } from '../../simulation/random.js';
-import { type Payouts, task } from '../../harness/played/payouts.js';
+import type { Instance } from '../../../services/job-client/index.ts';
+import { sized } from '../../kit/sized.ts';
+import { Random } from '../../simulation/random.ts';
+import { type Payouts, task } from '../../harness/played/payouts.ts';
 import {
   backfill,
   earlierWork,
@@ -16,7 +16,7 @@ import {
   onlyFailed,
   shards,
   trigger,
-} from '../../harness/played/nightly-payouts.js';
+} from '../../harness/played/nightly-payouts.ts';
 
 const inStep = (job: Job): Job => ({ workflow: { steps: [{ name: 's', job }] } });
 const jobs: Job[] = [

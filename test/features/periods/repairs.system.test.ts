@@ -1,9 +1,9 @@
 /** Different repairs of one failed night, one after the other, must pay each amount once. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { RepairLocks } from '../../../services/job-tracker/core/history/repair-locks.js';
-import { derivedId } from '../../../shared/ids.js';
-import { type Payouts, task } from '../../harness/played/payouts.js';
-import { minuteMs } from '../../harness/played/stage.js';
+import { RepairLocks } from '../../../services/job-tracker/core/history/repair-locks.ts';
+import { derivedId } from '../../../shared/ids.ts';
+import { type Payouts, task } from '../../harness/played/payouts.ts';
+import { minuteMs } from '../../harness/played/stage.ts';
 import {
   backfill,
   earlierWork,
@@ -16,8 +16,8 @@ import {
   shards,
   trigger,
   withdrawn,
-} from '../../harness/played/nightly-payouts.js';
-import { timeOf } from '../../harness/played/office.js';
+} from '../../harness/played/nightly-payouts.ts';
+import { timeOf } from '../../harness/played/office.ts';
 
 describe('on the day of the failure', () => {
   it.each([{}, { scheduled_time: timeOf('01-01T00:01') }])('a second trigger %j runs', async (at) => {

@@ -1,12 +1,12 @@
 /** Data periods and the last runs of rare schedules, on a whole tracker. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { rerunMany } from '../../../services/job-tracker/features/reruns/rerun-many.js';
-import type { ScheduleRow } from '../../../services/job-tracker/store/schedule-store.js';
-import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { contract } from '../../../shared/grpc/contract.js';
-import type { RetryJobsRequest__Output } from '../../../shared/grpc/generated/lts/v1/RetryJobsRequest.js';
-import { capabilityTags } from '../../../shared/job/job-tree.js';
-import { ScheduleFixture } from '../../harness/tracker/schedule-fixture.js';
+import { rerunMany } from '../../../services/job-tracker/features/reruns/rerun-many.ts';
+import type { ScheduleRow } from '../../../services/job-tracker/store/schedule-store.ts';
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
+import { contract } from '../../../shared/grpc/contract.ts';
+import type { RetryJobsRequest__Output } from '../../../shared/grpc/generated/lts/v1/RetryJobsRequest.ts';
+import { capabilityTags } from '../../../shared/job/job-tree.ts';
+import { ScheduleFixture } from '../../harness/tracker/schedule-fixture.ts';
 
 let fixture: ScheduleFixture;
 beforeEach(async () => void (fixture = await ScheduleFixture.start()));

@@ -1,7 +1,7 @@
 /** A trigger must run the period that the operator means, and say if it repeats one. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { derivedId } from '../../../shared/ids.js';
-import { type Fields, Office, timeOf } from '../../harness/played/office.js';
+import { derivedId } from '../../../shared/ids.ts';
+import { type Fields, Office, timeOf } from '../../harness/played/office.ts';
 
 let office: Office;
 beforeEach(async () => void (office = await Office.open()));

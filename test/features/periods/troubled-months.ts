@@ -2,8 +2,8 @@
  * Plays months in which a schedule fails, is retried, deleted and made again, while the retention passes. Near the end
  * of each month it is made again for the next day. Then the month must have been billed once.
  */
-import { Random } from '../../simulation/random.js';
-import { dayMs, type Fields, Office } from '../../harness/played/office.js';
+import { Random } from '../../simulation/random.ts';
+import { dayMs, type Fields, Office } from '../../harness/played/office.ts';
 
 const hourMs = 3_600_000;
 const name = { task_id: 'bill', node_group: 'g' };

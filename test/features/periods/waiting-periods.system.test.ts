@@ -1,7 +1,7 @@
 // System parts: none.
 import { expect, it } from 'vitest';
-import type { JobInput } from '../../../services/job-client/index.js';
-import { played } from '../../kit/played.js';
+import type { JobInput } from '../../../services/job-client/index.ts';
+import { played } from '../../kit/played.ts';
 
 const name = { task_id: 'bill', node_group: 'shop' };
 const daily = { ...name, cron_expression: '0 3 * * *', time_zone: 'UTC' };

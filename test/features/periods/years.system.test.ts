@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { sized } from '../../kit/sized.js';
-import { checkYears } from './years.js';
+import { sized } from '../../kit/sized.ts';
+import { checkYears } from './years.ts';
 
 it.each(Array.from({ length: sized(5, 100) }, (_, i) => i + 1))(
   'the schedule of seed %i bills each period once',

@@ -1,7 +1,7 @@
 /** Plays a schedule for a long time with random calendars, edits, outages and backfills, and checks each period once. */
-import type { CalendarRule } from '../../../shared/grpc/generated/lts/v1/CalendarRule.js';
-import { Random } from '../../simulation/random.js';
-import { dayMs, type Fields, Office } from '../../harness/played/office.js';
+import type { CalendarRule } from '../../../shared/grpc/generated/lts/v1/CalendarRule.ts';
+import { Random } from '../../simulation/random.ts';
+import { dayMs, type Fields, Office } from '../../harness/played/office.ts';
 
 const hourMs = 3_600_000;
 /** The length of each unit in hours, and the number of units that are played. */

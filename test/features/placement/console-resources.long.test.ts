@@ -1,7 +1,7 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { openPage, startBrowser, usualView } from '../../harness/console/browser.js';
-import { type ConsoleCluster, startEmptyCluster } from '../../harness/console/clusters.js';
+import { openPage, startBrowser, usualView } from '../../harness/console/browser.ts';
+import { type ConsoleCluster, startEmptyCluster } from '../../harness/console/clusters.ts';
 
 let browser: Browser;
 let cluster: ConsoleCluster;

@@ -2,15 +2,15 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { JobClient, type NewJob } from '../../../services/job-client/index.js';
-import { TaskTracker } from '../../../services/task-tracker/index.js';
-import type { ListEntriesResponse__Output } from '../../../shared/grpc/generated/lts/v1/ListEntriesResponse.js';
-import { eventually } from '../../kit/eventually.js';
-import { startNginx } from '../../kit/nginx.js';
-import { lastingPort } from '../../kit/ports.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { Caller } from '../../harness/protocol/caller.js';
-import { type LoneTracker, startTracker } from '../../harness/protocol/tracker-and-gateway.js';
+import { JobClient, type NewJob } from '../../../services/job-client/index.ts';
+import { TaskTracker } from '../../../services/task-tracker/index.ts';
+import type { ListEntriesResponse__Output } from '../../../shared/grpc/generated/lts/v1/ListEntriesResponse.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { startNginx } from '../../kit/nginx.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { Caller } from '../../harness/protocol/caller.ts';
+import { type LoneTracker, startTracker } from '../../harness/protocol/tracker-and-gateway.ts';
 
 const accepted = 'SUBMIT_OUTCOME_ACCEPTED';
 const job = (taskId: string, payloadBytes: number): NewJob => ({

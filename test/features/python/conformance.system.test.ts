@@ -1,11 +1,11 @@
 // System parts: python.
 import { join } from 'node:path';
-import { packageRoot } from '../../../shared/package-root.js';
-import { sized } from '../../kit/sized.js';
-import { systemPart } from '../../kit/system-parts.js';
-import type { Ability } from '../../harness/libraries/conformance/case.js';
-import { describeConformance } from '../../harness/libraries/conformance/suite.js';
-import { pythonFolder } from '../../harness/libraries/programs.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { sized } from '../../kit/sized.ts';
+import { systemPart } from '../../kit/system-parts.ts';
+import type { Ability } from '../../harness/libraries/conformance/case.ts';
+import { describeConformance } from '../../harness/libraries/conformance/suite.ts';
+import { pythonFolder } from '../../harness/libraries/programs.ts';
 
 const program = join(packageRoot, 'test/harness/libraries/conformance/program.py');
 // Python would otherwise replace the locale C by UTF-8.

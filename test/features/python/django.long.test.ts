@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
-import { stateOf, Suite } from '../../harness/one-process/suite.js';
-import { startPostgres } from '../../kit/postgres.js';
-import { systemPart } from '../../kit/system-parts.js';
-import { exampleOf, Program, pythonFolder } from '../../harness/libraries/programs.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { stateOf, Suite } from '../../harness/one-process/suite.ts';
+import { startPostgres } from '../../kit/postgres.ts';
+import { systemPart } from '../../kit/system-parts.ts';
+import { exampleOf, Program, pythonFolder } from '../../harness/libraries/programs.ts';
 
 let suite: Suite;
 beforeEach(() => (suite = new Suite()).start('sqlite', { hasConsole: true }));

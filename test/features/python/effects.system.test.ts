@@ -2,13 +2,13 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { rpcs } from '../../../shared/access/rpc-table.js';
-import { packageRoot } from '../../../shared/package-root.js';
-import { stateOf, Suite } from '../../harness/one-process/suite.js';
-import { eventually } from '../../kit/eventually.js';
-import { FaultyProxy } from '../../harness/libraries/conformance/faulty-proxy.js';
-import { lonelyGateway } from '../../harness/libraries/lonely-gateway.js';
-import { type Program, python } from '../../harness/libraries/programs.js';
+import { rpcs } from '../../../shared/access/rpc-table.ts';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { stateOf, Suite } from '../../harness/one-process/suite.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { FaultyProxy } from '../../harness/libraries/conformance/faulty-proxy.ts';
+import { lonelyGateway } from '../../harness/libraries/lonely-gateway.ts';
+import { type Program, python } from '../../harness/libraries/programs.ts';
 
 const suite = new Suite();
 beforeAll(() => suite.start('sqlite', { hasConsole: true }));

@@ -2,8 +2,8 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { stateOf, Suite } from '../../harness/one-process/suite.js';
-import { type Program, python } from '../../harness/libraries/programs.js';
+import { stateOf, Suite } from '../../harness/one-process/suite.ts';
+import { type Program, python } from '../../harness/libraries/programs.ts';
 
 const suite = new Suite();
 const packages = (): string => join(suite.folder, 'site-packages');

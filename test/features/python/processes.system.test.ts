@@ -1,7 +1,7 @@
 // System parts: python.
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { Suite } from '../../harness/one-process/suite.js';
-import { type Program, python } from '../../harness/libraries/programs.js';
+import { Suite } from '../../harness/one-process/suite.ts';
+import { type Program, python } from '../../harness/libraries/programs.ts';
 
 const suite = new Suite();
 beforeAll(() => suite.start('sqlite', { hasConsole: true }));

@@ -2,12 +2,12 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
-import { version } from '../../../shared/version.js';
-import { stateOf, Suite, type Work } from '../../harness/one-process/suite.js';
-import { eventually } from '../../kit/eventually.js';
-import { pythonVersion, systemPart } from '../../kit/system-parts.js';
-import { exampleOf, Program, python, pythonFolder, pythonWorker } from '../../harness/libraries/programs.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { version } from '../../../shared/version.ts';
+import { stateOf, Suite, type Work } from '../../harness/one-process/suite.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { pythonVersion, systemPart } from '../../kit/system-parts.ts';
+import { exampleOf, Program, python, pythonFolder, pythonWorker } from '../../harness/libraries/programs.ts';
 
 const suite = new Suite();
 beforeAll(() => suite.start('sqlite', { hasConsole: true }));

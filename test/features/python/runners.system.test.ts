@@ -1,10 +1,10 @@
 // System parts: python.
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { stateOf, Suite, type Work } from '../../harness/one-process/suite.js';
-import { eventually } from '../../kit/eventually.js';
-import { sized } from '../../kit/sized.js';
-import { FaultyProxy } from '../../harness/libraries/conformance/faulty-proxy.js';
-import { exampleOf, type Program, python } from '../../harness/libraries/programs.js';
+import { stateOf, Suite, type Work } from '../../harness/one-process/suite.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { sized } from '../../kit/sized.ts';
+import { FaultyProxy } from '../../harness/libraries/conformance/faulty-proxy.ts';
+import { exampleOf, type Program, python } from '../../harness/libraries/programs.ts';
 
 const suite = new Suite();
 beforeAll(() => suite.start('sqlite', { hasConsole: true }));

@@ -1,6 +1,6 @@
 // System parts: python.
 import { expect, it } from 'vitest';
-import { python } from '../../harness/libraries/programs.js';
+import { python } from '../../harness/libraries/programs.ts';
 
 /** A worker whose calls go to the function `serve`. Its first poll gets task `a`, and no call times out. */
 function play(code: string): Promise<string> {

@@ -2,11 +2,11 @@
 // Writes that no text of a statement shows, and saves that come before their writes.
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
-import { Program, pythonFolder } from '../../harness/libraries/programs.js';
-import { Suite } from '../../harness/one-process/suite.js';
-import { systemPart } from '../../kit/system-parts.js';
-import { openSession, startShopDatabase } from '../outbox/shop-database.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { Program, pythonFolder } from '../../harness/libraries/programs.ts';
+import { Suite } from '../../harness/one-process/suite.ts';
+import { systemPart } from '../../kit/system-parts.ts';
+import { openSession, startShopDatabase } from '../outbox/shop-database.ts';
 
 const repeated = /^SUCCEEDED \[1] .*worked/;
 const resumed = /^SUCCEEDED \[1] .*found 1/;

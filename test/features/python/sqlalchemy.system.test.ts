@@ -3,10 +3,10 @@
 import { join } from 'node:path';
 import Sqlite from 'better-sqlite3';
 import { expect, it, onTestFinished } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
-import { Program, pythonFolder } from '../../harness/libraries/programs.js';
-import { Suite } from '../../harness/one-process/suite.js';
-import { systemPart } from '../../kit/system-parts.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { Program, pythonFolder } from '../../harness/libraries/programs.ts';
+import { Suite } from '../../harness/one-process/suite.ts';
+import { systemPart } from '../../kit/system-parts.ts';
 
 const allPages = /^SUCCEEDED \[1,2,3]/;
 const cannotSleep = /^FAILED \[] .*cannot sleep/;

@@ -1,9 +1,9 @@
 // System parts: python.
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { lts } from '../../kit/lts.js';
-import { Server } from '../../harness/libraries/conformance/server.js';
-import { type Program, python } from '../../harness/libraries/programs.js';
+import { lts } from '../../kit/lts.ts';
+import { Server } from '../../harness/libraries/conformance/server.ts';
+import { type Program, python } from '../../harness/libraries/programs.ts';
 
 /** `calls` has the method, the number of runs and the start of each call that a wait has made. */
 const head = (server: Server, group: string): string => `

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { expect, it } from 'vitest';
-import { DoNotRetry, type NamedPart } from '../../../services/task-tracker/index.js';
-import { type RestartableScene, restartableScene, task } from '../../harness/played/effects.js';
+import { DoNotRetry, type NamedPart } from '../../../services/task-tracker/index.ts';
+import { type RestartableScene, restartableScene, task } from '../../harness/played/effects.ts';
 
 /** A run of type `bill` gives the parts that the list has at that moment. */
 function billing(parts: NamedPart[]): Promise<RestartableScene> {

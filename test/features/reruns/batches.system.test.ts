@@ -7,10 +7,10 @@ import {
   type NamedPart,
   Outcome,
   type Runner,
-} from '../../../services/task-tracker/index.js';
-import { Payouts, task } from '../../harness/played/payouts.js';
-import { minuteMs } from '../../harness/played/stage.js';
-import { failedRun, onlyFailed } from './billing.js';
+} from '../../../services/task-tracker/index.ts';
+import { Payouts, task } from '../../harness/played/payouts.ts';
+import { minuteMs } from '../../harness/played/stage.ts';
+import { failedRun, onlyFailed } from './billing.ts';
 
 const pays = (...names: string[]): NamedPart[] => names.map((name) => ({ name, type: 'pay', payload: name }));
 const many = (prefix: string, length: number): string[] => Array.from({ length }, (_, at) => prefix + at);

@@ -1,8 +1,8 @@
 /** Runners and steps that pay, for retries that must keep their work. */
-import type { JobInput } from '../../../services/job-client/index.js';
-import { durable, type NamedPart } from '../../../services/task-tracker/index.js';
-import { Payouts, type RunnersOf, task } from '../../harness/played/payouts.js';
-import { minuteMs } from '../../harness/played/stage.js';
+import type { JobInput } from '../../../services/job-client/index.ts';
+import { durable, type NamedPart } from '../../../services/task-tracker/index.ts';
+import { Payouts, type RunnersOf, task } from '../../harness/played/payouts.ts';
+import { minuteMs } from '../../harness/played/stage.ts';
 
 export type Job = Partial<JobInput>;
 type Step = NonNullable<NonNullable<Job['workflow']>['steps']>[number];

@@ -1,9 +1,9 @@
 /** After a fix of its code or its data, a runner adds other parts in its retry than in the failed run. */
 import { describe, expect, it } from 'vitest';
-import type { NewPart } from '../../../services/task-tracker/index.js';
-import { type Payouts, task } from '../../harness/played/payouts.js';
-import { minuteMs } from '../../harness/played/stage.js';
-import { failedRun, type Job, retryEvenIfCompleted } from './billing.js';
+import type { NewPart } from '../../../services/task-tracker/index.ts';
+import { type Payouts, task } from '../../harness/played/payouts.ts';
+import { minuteMs } from '../../harness/played/stage.ts';
+import { failedRun, type Job, retryEvenIfCompleted } from './billing.ts';
 
 const named = (name: string, payload = name, type = 'customer'): NewPart => ({ name, type, payload });
 

@@ -1,8 +1,8 @@
 /** The code after the parts closes the month. It must run once, when every customer who was charged is booked. */
 import { describe, expect, it } from 'vitest';
-import { DoNotRetry, type EndedParts, type NewPart } from '../../../services/task-tracker/index.js';
-import { type Payouts, task } from '../../harness/played/payouts.js';
-import { failedRun, type Job, onlyFailed } from './billing.js';
+import { DoNotRetry, type EndedParts, type NewPart } from '../../../services/task-tracker/index.ts';
+import { type Payouts, task } from '../../harness/played/payouts.ts';
+import { failedRun, type Job, onlyFailed } from './billing.ts';
 
 const customer = (name: string): NewPart => ({ name, type: 'customer', payload: name });
 const sharded = (type: string): Job => ({ type, sharding: { count: 1 } });

@@ -1,13 +1,13 @@
 /** No slip in the console repeats work, starts it early, or discards a change. */
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import type { Instance } from '../../../services/job-client/index.js';
-import { schedules } from '../../../services/sample/definitions.js';
-import { post } from '../../bench/console/start-console.js';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { desk, nameOf, open, page, shows, suite, useDeskPage, yearly } from '../../harness/console/desk-page.js';
-import { button, choose, confirm, fill } from '../../harness/console/desk.js';
+import type { Instance } from '../../../services/job-client/index.ts';
+import { schedules } from '../../../services/sample/definitions.ts';
+import { post } from '../../bench/console/start-console.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { desk, nameOf, open, page, shows, suite, useDeskPage, yearly } from '../../harness/console/desk-page.ts';
+import { button, choose, confirm, fill } from '../../harness/console/desk.ts';
 
 useDeskPage();
 

@@ -1,11 +1,11 @@
 // System parts: none.
 import { Client } from '@grpc/grpc-js';
 import { expect, it, onTestFinished } from 'vitest';
-import { DoNotRetry, durable } from '../../../services/task-tracker/index.js';
-import { openClient } from '../../../shared/grpc/channel.js';
-import { answerOf, startCall } from '../../../shared/grpc/unary-call.js';
-import { Payouts, task } from '../../harness/played/payouts.js';
-import { minuteMs } from '../../harness/played/stage.js';
+import { DoNotRetry, durable } from '../../../services/task-tracker/index.ts';
+import { openClient } from '../../../shared/grpc/channel.ts';
+import { answerOf, startCall } from '../../../shared/grpc/unary-call.ts';
+import { Payouts, task } from '../../harness/played/payouts.ts';
+import { minuteMs } from '../../harness/played/stage.ts';
 
 const customers = ['ada', 'bob', 'eve'];
 const bill = { type: 'bill', payload: 'March' };

@@ -1,11 +1,11 @@
 /** The retention deletes the first run of a chain of retries. Work that only that run knew must not be repeated. */
 import { describe, expect, it, vi } from 'vitest';
-import { durable } from '../../../services/task-tracker/index.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { type Payouts, task } from '../../harness/played/payouts.js';
-import { withdrawn } from '../../harness/played/nightly-payouts.js';
-import { minuteMs } from '../../harness/played/stage.js';
-import { approval, decide, failedRun, flow, type Job, onlyFailed, shards, step } from './billing.js';
+import { durable } from '../../../services/task-tracker/index.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { type Payouts, task } from '../../harness/played/payouts.ts';
+import { withdrawn } from '../../harness/played/nightly-payouts.ts';
+import { minuteMs } from '../../harness/played/stage.ts';
+import { approval, decide, failedRun, flow, type Job, onlyFailed, shards, step } from './billing.ts';
 
 /** Repeats the newest run every half hour, until the first one is deleted. */
 async function outlive(bank: Payouts, first: string, repeat = async (id: string) => id): Promise<string> {

@@ -1,7 +1,7 @@
 /** A retry has the current job of its schedule. No edit may make it repeat work in silence. */
 import { describe, expect, it } from 'vitest';
-import { withdrawn } from '../../harness/played/nightly-payouts.js';
-import { approval, decide, edit, failedRun, flow, items, type Job, onlyFailed, shards, step } from './billing.js';
+import { withdrawn } from '../../harness/played/nightly-payouts.ts';
+import { approval, decide, edit, failedRun, flow, items, type Job, onlyFailed, shards, step } from './billing.ts';
 
 const [a, z] = [step('a'), step('z', ['a'])];
 const only = (job: Job, name = 's'): Job => flow(step(name, [], job));

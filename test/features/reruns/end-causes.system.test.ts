@@ -1,9 +1,9 @@
 import { once } from 'node:events';
 import { expect, it } from 'vitest';
-import { DoNotRetry, type Runner } from '../../../services/task-tracker/index.js';
-import { completedDespiteCancel, timedOut } from '../../../shared/job/failure-output.js';
-import { earlierRunGone } from '../../../shared/job/repeats.js';
-import { restartableScene, task } from '../../harness/played/effects.js';
+import { DoNotRetry, type Runner } from '../../../services/task-tracker/index.ts';
+import { completedDespiteCancel, timedOut } from '../../../shared/job/failure-output.ts';
+import { earlierRunGone } from '../../../shared/job/repeats.ts';
+import { restartableScene, task } from '../../harness/played/effects.ts';
 
 /** Lets one night fail by this code, and backfills it with a fixed runner. */
 async function backfillAfter(fail: Runner): Promise<{ billed: string[]; causes: unknown[] }> {

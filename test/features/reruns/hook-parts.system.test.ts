@@ -1,9 +1,9 @@
 /** The hooks of shards add parts. A later attempt or retry skips `before`, and must not change the work of either hook. */
 import { describe, expect, it } from 'vitest';
-import { type NewPart, Outcome, type RunnerContext } from '../../../services/task-tracker/index.js';
-import { Payouts } from '../../harness/played/payouts.js';
-import { minuteMs } from '../../harness/played/stage.js';
-import { failedRun, type Job, onlyFailed } from './billing.js';
+import { type NewPart, Outcome, type RunnerContext } from '../../../services/task-tracker/index.ts';
+import { Payouts } from '../../harness/played/payouts.ts';
+import { minuteMs } from '../../harness/played/stage.ts';
+import { failedRun, type Job, onlyFailed } from './billing.ts';
 
 const pay = (name: string): NewPart => ({ name, type: 'pay', payload: name });
 const month: Job = { type: 'month', sharding: { count: 1 } };

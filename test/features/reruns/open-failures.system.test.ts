@@ -1,10 +1,10 @@
 // System parts: none.
 import { expect, it } from 'vitest';
-import type { PlayedScheduler } from '../../../services/embedded/test-scheduler.js';
-import { newId } from '../../../shared/ids.js';
-import { played } from '../../kit/played.js';
-import { Payouts, task } from '../../harness/played/payouts.js';
-import { minuteMs } from '../../harness/played/stage.js';
+import type { PlayedScheduler } from '../../../services/embedded/test-scheduler.ts';
+import { newId } from '../../../shared/ids.ts';
+import { played } from '../../kit/played.ts';
+import { Payouts, task } from '../../harness/played/payouts.ts';
+import { minuteMs } from '../../harness/played/stage.ts';
 
 /** Submits one task for each name, one after the other, and lets all fail. */
 async function failed(...names: string[]): Promise<{ bank: Payouts; ids: string[] }> {

@@ -1,7 +1,7 @@
 /** A region or shard adds its customers. Their parts belong to the run around it, unless it is retried by its own id. */
 import { describe, expect, it } from 'vitest';
-import { type Payouts, task } from '../../harness/played/payouts.js';
-import { failedRun, type Job, onlyFailed } from './billing.js';
+import { type Payouts, task } from '../../harness/played/payouts.ts';
+import { failedRun, type Job, onlyFailed } from './billing.ts';
 
 type Fault = 'before adding' | 'after adding' | 'none';
 

@@ -1,5 +1,5 @@
 /** Tools for runners that add their parts in phases. */
-import type { Stage } from '../../harness/played/stage.js';
+import type { Stage } from '../../harness/played/stage.ts';
 
 /** Starts a worker, and returns a function that applies the faults of nodes. Runners apply the other faults themselves. */
 export async function startFaultyWorker(

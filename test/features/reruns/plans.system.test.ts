@@ -1,9 +1,9 @@
 /** Command and console show the plan of a repair, through a gateway. */
 import { expect, it, onTestFinished } from 'vitest';
-import { eventually } from '../../kit/eventually.js';
-import { type Ended, lts } from '../../kit/lts.js';
-import { openPage, usualView } from '../../harness/console/browser.js';
-import { desk, nameOf, suite, useDeskPage, yearly } from '../../harness/console/desk-page.js';
+import { eventually } from '../../kit/eventually.ts';
+import { type Ended, lts } from '../../kit/lts.ts';
+import { openPage, usualView } from '../../harness/console/browser.ts';
+import { desk, nameOf, suite, useDeskPage, yearly } from '../../harness/console/desk-page.ts';
 
 useDeskPage();
 

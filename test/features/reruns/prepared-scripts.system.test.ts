@@ -2,9 +2,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { Scheduler } from '../../../services/embedded/index.js';
-import type { Runners } from '../../../services/task-tracker/index.js';
-import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
+import { Scheduler } from '../../../services/embedded/index.ts';
+import type { Runners } from '../../../services/task-tracker/index.ts';
+import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.ts';
 
 it('a retry of shards fails until a failed script of the hook before, with hidden values, is finished by its id', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'lts-prepared-'));

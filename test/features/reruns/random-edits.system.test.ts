@@ -3,11 +3,11 @@
  * No step may pay twice, and in the end each enabled one must have paid.
  */
 import { expect, it } from 'vitest';
-import { forceAdvice } from '../../../shared/errors/force-advice.js';
-import { sized } from '../../kit/sized.js';
-import { Random } from '../../simulation/random.js';
-import { withdrawn } from '../../harness/played/nightly-payouts.js';
-import { edit, failedRun, flow, type Job, onlyFailed, step } from './billing.js';
+import { forceAdvice } from '../../../shared/errors/force-advice.ts';
+import { sized } from '../../kit/sized.ts';
+import { Random } from '../../simulation/random.ts';
+import { withdrawn } from '../../harness/played/nightly-payouts.ts';
+import { edit, failedRun, flow, type Job, onlyFailed, step } from './billing.ts';
 
 /** A step with two shards, which pay to `work` with 1 and 2. It follows only steps with an earlier letter. */
 interface Draft {

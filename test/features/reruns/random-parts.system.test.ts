@@ -4,13 +4,13 @@
  * after the parts, which closes the month once.
  */
 import { expect, it } from 'vitest';
-import { DoNotRetry, type EndedParts, type NewPart } from '../../../services/task-tracker/index.js';
-import { forceAdvice } from '../../../shared/errors/force-advice.js';
-import { sized } from '../../kit/sized.js';
-import { Random } from '../../simulation/random.js';
-import type { Payouts } from '../../harness/played/payouts.js';
-import { withdrawn } from '../../harness/played/nightly-payouts.js';
-import { failedRun, onlyFailed, retryEvenIfCompleted } from './billing.js';
+import { DoNotRetry, type EndedParts, type NewPart } from '../../../services/task-tracker/index.ts';
+import { forceAdvice } from '../../../shared/errors/force-advice.ts';
+import { sized } from '../../kit/sized.ts';
+import { Random } from '../../simulation/random.ts';
+import type { Payouts } from '../../harness/played/payouts.ts';
+import { withdrawn } from '../../harness/played/nightly-payouts.ts';
+import { failedRun, onlyFailed, retryEvenIfCompleted } from './billing.ts';
 
 const customers = ['a', 'b', 'c', 'd', 'e'];
 const payments = customers.flatMap((name) => [`charge ${name}`, `book ${name}`]);

@@ -3,12 +3,12 @@
  * killed workers, errors and retries, each part must run once, and each branch must count all of its parts.
  */
 import { expect, it, onTestFinished } from 'vitest';
-import { DoNotRetry, durable, type DurableContext, type Runners } from '../../../services/task-tracker/index.js';
-import { sized } from '../../kit/sized.js';
-import { Random } from '../../simulation/random.js';
-import { task } from '../../harness/played/payouts.js';
-import { type Host, minuteMs, Stage } from '../../harness/played/stage.js';
-import { startFaultyWorker } from './phases.js';
+import { DoNotRetry, durable, type DurableContext, type Runners } from '../../../services/task-tracker/index.ts';
+import { sized } from '../../kit/sized.ts';
+import { Random } from '../../simulation/random.ts';
+import { task } from '../../harness/played/payouts.ts';
+import { type Host, minuteMs, Stage } from '../../harness/played/stage.ts';
+import { startFaultyWorker } from './phases.ts';
 
 const faults = ['none', 'none', 'abort', 'kill', 'tracker', 'error', 'error', 'refusal'] as const;
 const regions = ['eu', 'us', 'asia'];

@@ -1,11 +1,11 @@
 /** The plan of a repair says what then happens, and a dry run changes nothing. */
 import { expect, it } from 'vitest';
-import type { JobRetry } from '../../../services/job-client/index.js';
-import { DoNotRetry, durable, type NamedPart } from '../../../services/task-tracker/index.js';
-import { labelOf, type PlanRow } from '../../../shared/rerun/plan.js';
-import { describeRow } from '../../../shared/rerun/plan-words.js';
-import { englishPlan } from '../../../shared/rerun/english-plan.js';
-import { type RunRef, type Scene, scene, step } from '../../harness/played/scene.js';
+import type { JobRetry } from '../../../services/job-client/index.ts';
+import { DoNotRetry, durable, type NamedPart } from '../../../services/task-tracker/index.ts';
+import { labelOf, type PlanRow } from '../../../shared/rerun/plan.ts';
+import { describeRow } from '../../../shared/rerun/plan-words.ts';
+import { englishPlan } from '../../../shared/rerun/english-plan.ts';
+import { type RunRef, type Scene, scene, step } from '../../harness/played/scene.ts';
 
 const lines = (plan: PlanRow[] = []): string[] => plan.map((row) => `${labelOf(row)} ${describeRow(row, englishPlan)}`);
 const partsFor = (names: string[]): NamedPart[] => names.map((name) => ({ name, type: 'default', payload: name }));

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { JobInput } from '../../../services/job-client/index.js';
-import { type RestartableScene, restartableScene, task } from '../../harness/played/effects.js';
+import type { JobInput } from '../../../services/job-client/index.ts';
+import { type RestartableScene, restartableScene, task } from '../../harness/played/effects.ts';
 
 /** The runner `bill` charges once by its checkpoint, and fails after a charge. */
 function shop(): Promise<RestartableScene> {

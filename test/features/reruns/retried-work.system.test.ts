@@ -1,9 +1,9 @@
 /** Retries of runs whose work is done in part, elsewhere or perhaps. */
 import { describe, expect, it } from 'vitest';
-import type { JobInput } from '../../../services/job-client/index.js';
-import { durable, type NamedPart } from '../../../services/task-tracker/index.js';
-import { Payouts, type RunnersOf, task } from '../../harness/played/payouts.js';
-import { minuteMs } from '../../harness/played/stage.js';
+import type { JobInput } from '../../../services/job-client/index.ts';
+import { durable, type NamedPart } from '../../../services/task-tracker/index.ts';
+import { Payouts, type RunnersOf, task } from '../../harness/played/payouts.ts';
+import { minuteMs } from '../../harness/played/stage.ts';
 
 type Job = Partial<JobInput>;
 

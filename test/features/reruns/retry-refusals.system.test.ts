@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import type { JobInput } from '../../../services/job-client/index.js';
-import { Outcome, type Runner } from '../../../services/task-tracker/index.js';
-import { type RunRef, type Scene, scene, step } from '../../harness/played/scene.js';
+import type { JobInput } from '../../../services/job-client/index.ts';
+import { Outcome, type Runner } from '../../../services/task-tracker/index.ts';
+import { type RunRef, type Scene, scene, step } from '../../harness/played/scene.ts';
 
 const order = [step('charge'), step('ship', 'charge')];
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import type { PlayedScheduler } from '../../../services/embedded/test-scheduler.js';
-import { Outcome, type Runner } from '../../../services/task-tracker/index.js';
-import { type Flow, type RunRef, type Scene, scene, step } from '../../harness/played/scene.js';
+import type { PlayedScheduler } from '../../../services/embedded/test-scheduler.ts';
+import { Outcome, type Runner } from '../../../services/task-tracker/index.ts';
+import { type Flow, type RunRef, type Scene, scene, step } from '../../harness/played/scene.ts';
 
 /** Retries a run with only_failed, and settles. */
 async function again({ lts }: Scene, run: RunRef, more: object = {}): Promise<RunRef> {

@@ -1,13 +1,13 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { type RerunPage, rerunMany } from '../../../services/job-tracker/features/reruns/rerun-many.js';
-import type { InstanceRow } from '../../../services/job-tracker/store/status-store.js';
-import { contract } from '../../../shared/grpc/contract.js';
+import { type RerunPage, rerunMany } from '../../../services/job-tracker/features/reruns/rerun-many.ts';
+import type { InstanceRow } from '../../../services/job-tracker/store/status-store.ts';
+import { contract } from '../../../shared/grpc/contract.ts';
 import type {
   RetryJobsRequest,
   RetryJobsRequest__Output,
-} from '../../../shared/grpc/generated/lts/v1/RetryJobsRequest.js';
-import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { ScheduleFixture } from '../../harness/tracker/schedule-fixture.js';
+} from '../../../shared/grpc/generated/lts/v1/RetryJobsRequest.ts';
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
+import { ScheduleFixture } from '../../harness/tracker/schedule-fixture.ts';
 
 let fixture: ScheduleFixture;
 

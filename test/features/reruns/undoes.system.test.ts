@@ -1,7 +1,7 @@
 /** A step or handler that ran after a failure blocks the repair unless it undoes no work. */
 import { describe, expect, it } from 'vitest';
-import type { PlayedScheduler } from '../../../services/embedded/test-scheduler.js';
-import { type Flow, type RunRef, type Scene, scene, step } from '../../harness/played/scene.js';
+import type { PlayedScheduler } from '../../../services/embedded/test-scheduler.ts';
+import { type Flow, type RunRef, type Scene, scene, step } from '../../harness/played/scene.ts';
 
 type Steps = Flow['steps'];
 

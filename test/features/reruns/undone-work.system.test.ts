@@ -1,8 +1,8 @@
 // System parts: none.
 import { describe, expect, it } from 'vitest';
-import type { JobInput } from '../../../services/job-client/index.js';
-import { Payouts, task } from '../../harness/played/payouts.js';
-import { minuteMs } from '../../harness/played/stage.js';
+import type { JobInput } from '../../../services/job-client/index.ts';
+import { Payouts, task } from '../../harness/played/payouts.ts';
+import { minuteMs } from '../../harness/played/stage.ts';
 
 type Step = NonNullable<JobInput['workflow']>['steps'][number];
 

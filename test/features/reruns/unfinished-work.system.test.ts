@@ -1,8 +1,8 @@
 /** A retry that succeeds has done all the work of the failed run, once. */
 import { describe, expect, it } from 'vitest';
-import { task } from '../../harness/played/payouts.js';
-import { minuteMs } from '../../harness/played/stage.js';
-import { failedRun, flow, items, onlyFailed, shards, step, retryEvenIfCompleted } from './billing.js';
+import { task } from '../../harness/played/payouts.ts';
+import { minuteMs } from '../../harness/played/stage.ts';
+import { failedRun, flow, items, onlyFailed, shards, step, retryEvenIfCompleted } from './billing.ts';
 
 describe('a step that has succeeded by its own id', () => {
   const steps = (node_group: string): Parameters<typeof flow> => [

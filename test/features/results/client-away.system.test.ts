@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { systemClock } from '../../../shared/time/clock.js';
-import { eventually } from '../../kit/eventually.js';
-import { Cluster } from '../../harness/cluster/cluster.js';
-import { conclude } from '../../harness/cluster/conclude.js';
-import { clientGroup, Load } from '../../harness/cluster/load.js';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { Cluster } from '../../harness/cluster/cluster.ts';
+import { conclude } from '../../harness/cluster/conclude.ts';
+import { clientGroup, Load } from '../../harness/cluster/load.ts';
 
 /** More results than fit into one frame, since their messages together exceed the maximum size of a gRPC message. */
 const count = 90;

@@ -1,12 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
-import type { Instance, NewJob } from '../../../services/job-client/index.js';
-import { EndWaiter } from '../../../services/job-client/jobs/wait-for-end.js';
-import { RecentRuns } from '../../../services/job-tracker/core/reads/watches/recent-runs.js';
-import { RunEnds } from '../../../services/job-tracker/core/reads/run-ends.js';
-import { DoNotRetry, type RunnerContext } from '../../../services/task-tracker/index.js';
-import { Suite } from '../../harness/one-process/suite.js';
-import { eventually } from '../../kit/eventually.js';
+import type { Instance, NewJob } from '../../../services/job-client/index.ts';
+import { EndWaiter } from '../../../services/job-client/jobs/wait-for-end.ts';
+import { RecentRuns } from '../../../services/job-tracker/core/reads/watches/recent-runs.ts';
+import { RunEnds } from '../../../services/job-tracker/core/reads/run-ends.ts';
+import { DoNotRetry, type RunnerContext } from '../../../services/task-tracker/index.ts';
+import { Suite } from '../../harness/one-process/suite.ts';
+import { eventually } from '../../kit/eventually.ts';
 
 const node_group = 'awaited';
 const untilAborted = ({ signal }: RunnerContext): Promise<void> => sleep(3_600_000, undefined, { signal });

@@ -3,12 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { credentials } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { contract } from '../../../shared/grpc/contract.js';
-import type { WatchFeedbackResponse__Output } from '../../../shared/grpc/generated/lts/v1/WatchFeedbackResponse.js';
-import { eventually } from '../../kit/eventually.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { TaskTracker } from '../../../services/task-tracker/index.js';
-import { JobClient } from '../../../services/job-client/index.js';
+import { contract } from '../../../shared/grpc/contract.ts';
+import type { WatchFeedbackResponse__Output } from '../../../shared/grpc/generated/lts/v1/WatchFeedbackResponse.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { TaskTracker } from '../../../services/task-tracker/index.ts';
+import { JobClient } from '../../../services/job-client/index.ts';
 
 // Uses real processes: a tracker, and a gateway that is shut down.
 

@@ -1,9 +1,9 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { JobClient } from '../../../services/job-client/index.js';
-import { openStreamClient } from '../../../shared/grpc/channel.js';
-import { ConnectionPool } from '../../../shared/grpc/connection-pool.js';
-import { contract } from '../../../shared/grpc/contract.js';
-import { startTrackerAndGateway } from '../../harness/protocol/tracker-and-gateway.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { openStreamClient } from '../../../shared/grpc/channel.ts';
+import { ConnectionPool } from '../../../shared/grpc/connection-pool.ts';
+import { contract } from '../../../shared/grpc/contract.ts';
+import { startTrackerAndGateway } from '../../harness/protocol/tracker-and-gateway.ts';
 
 it('calls that wait through a gateway hold up no other call, and may wait longer than other calls take', async () => {
   const services = await startTrackerAndGateway();

@@ -1,14 +1,14 @@
 import { Client } from '@grpc/grpc-js';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
-import { JobClient } from '../../../services/job-client/index.js';
-import { TaskTracker } from '../../../services/task-tracker/index.js';
-import { fromGrpcError } from '../../../shared/errors/grpc-status.js';
-import { openClient } from '../../../shared/grpc/channel.js';
-import type { ResponseOf } from '../../../shared/grpc/methods.js';
-import { answerOf, startCall } from '../../../shared/grpc/unary-call.js';
-import { partitionOf } from '../../../shared/partition.js';
-import { eventually } from '../../kit/eventually.js';
-import { Cluster } from '../../harness/cluster/cluster.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { TaskTracker } from '../../../services/task-tracker/index.ts';
+import { fromGrpcError } from '../../../shared/errors/grpc-status.ts';
+import { openClient } from '../../../shared/grpc/channel.ts';
+import type { ResponseOf } from '../../../shared/grpc/methods.ts';
+import { answerOf, startCall } from '../../../shared/grpc/unary-call.ts';
+import { partitionOf } from '../../../shared/partition.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { Cluster } from '../../harness/cluster/cluster.ts';
 
 afterEach(() => vi.restoreAllMocks());
 

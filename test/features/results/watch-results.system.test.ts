@@ -1,13 +1,13 @@
 // System parts: postgres, grpcurl.
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { JobClient, type JobResult } from '../../../services/job-client/index.js';
-import { TaskTracker } from '../../../services/task-tracker/index.js';
-import { newId } from '../../../shared/ids.js';
-import { Cluster } from '../../harness/cluster/cluster.js';
-import { eventually } from '../../kit/eventually.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { GrpcurlCall } from '../../harness/protocol/grpcurl-call.js';
+import { JobClient, type JobResult } from '../../../services/job-client/index.ts';
+import { TaskTracker } from '../../../services/task-tracker/index.ts';
+import { newId } from '../../../shared/ids.ts';
+import { Cluster } from '../../harness/cluster/cluster.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { GrpcurlCall } from '../../harness/protocol/grpcurl-call.ts';
 
 let cluster: Cluster;
 let gateway: ServiceProcess;

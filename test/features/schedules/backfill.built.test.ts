@@ -1,10 +1,10 @@
 import { setTimeout } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { backfill } from '../../../services/job-tracker/features/reruns/backfill.js';
-import { forecastSchedules } from '../../../services/job-tracker/features/schedules/lists/forecast-schedules.js';
-import type { BackfillScheduleRequest__Output } from '../../../shared/grpc/generated/lts/v1/BackfillScheduleRequest.js';
-import type { BackfillScheduleResponse } from '../../../shared/grpc/generated/lts/v1/BackfillScheduleResponse.js';
-import { minuteMs, ScheduleFixture } from '../../harness/tracker/schedule-fixture.js';
+import { backfill } from '../../../services/job-tracker/features/reruns/backfill.ts';
+import { forecastSchedules } from '../../../services/job-tracker/features/schedules/lists/forecast-schedules.ts';
+import type { BackfillScheduleRequest__Output } from '../../../shared/grpc/generated/lts/v1/BackfillScheduleRequest.ts';
+import type { BackfillScheduleResponse } from '../../../shared/grpc/generated/lts/v1/BackfillScheduleResponse.ts';
+import { minuteMs, ScheduleFixture } from '../../harness/tracker/schedule-fixture.ts';
 
 const hourMs = 60 * minuteMs;
 let fixture: ScheduleFixture;

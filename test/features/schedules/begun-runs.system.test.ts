@@ -2,12 +2,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { JobInput } from '../../../services/job-client/index.js';
-import { Outcome, type Runners } from '../../../services/task-tracker/index.js';
-import type { NewWait } from '../../../shared/job/new-fields.js';
-import { restartableScene, task } from '../../harness/played/effects.js';
-import { startTestScheduler } from '../../../services/embedded/test-scheduler.js';
-import { TestClock } from '../../../shared/time/test-clock.js';
+import type { JobInput } from '../../../services/job-client/index.ts';
+import { Outcome, type Runners } from '../../../services/task-tracker/index.ts';
+import type { NewWait } from '../../../shared/job/new-fields.ts';
+import { restartableScene, task } from '../../harness/played/effects.ts';
+import { startTestScheduler } from '../../../services/embedded/test-scheduler.ts';
+import { TestClock } from '../../../shared/time/test-clock.ts';
 
 function transfer(wait: NewWait = { timeout: 600_000 }): JobInput {
   const steps = [

@@ -1,6 +1,6 @@
 /** A cancel never deletes a schedule. */
 import { expect, it } from 'vitest';
-import { scene } from '../../harness/played/scene.js';
+import { scene } from '../../harness/played/scene.ts';
 
 const name = { task_id: 't', node_group: 'g' };
 const hourly = { ...name, cron_expression: '0 * * * *', payload: 'tick' };

@@ -7,10 +7,10 @@ import {
   type Definitions,
   JobClient,
   type JobInput,
-} from '../../../services/job-client/index.js';
-import { eventually } from '../../kit/eventually.js';
-import { storesFor } from '../../kit/sized.js';
-import { group, otherGroup, Suite, type Work } from '../../harness/one-process/suite.js';
+} from '../../../services/job-client/index.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { storesFor } from '../../kit/sized.ts';
+import { group, otherGroup, Suite, type Work } from '../../harness/one-process/suite.ts';
 
 const never = { cron_expression: '0 3 29 2 *' };
 

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { minuteMs, ScheduleFixture } from '../../harness/tracker/schedule-fixture.js';
+import { minuteMs, ScheduleFixture } from '../../harness/tracker/schedule-fixture.ts';
 
 describe.each([
   ['with a limit', { blocking_policy: { strategy: 'CONCURRENT', limit: 5 }, rely_on_prev_cycle: false }],

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import type { TestScheduler } from '../../../services/embedded/testing.js';
-import type { AppliedDefinitions, Definitions, JobInput } from '../../../services/job-client/index.js';
-import { played } from '../../kit/played.js';
+import type { TestScheduler } from '../../../services/embedded/testing.ts';
+import type { AppliedDefinitions, Definitions, JobInput } from '../../../services/job-client/index.ts';
+import { played } from '../../kit/played.ts';
 
 const name = { node_group: 'shop', task_id: 'report' };
 const report: JobInput = { ...name, type: 'report', cron_expression: '0 * * * *' };

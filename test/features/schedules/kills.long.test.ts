@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { killTrackers } from '../../kills/kill-trackers.js';
+import { killTrackers } from '../../kills/kill-trackers.ts';
 
 /** `npm run kills` kills more often. */
 const jobs = 150;

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { checkJob } from '../../../shared/job/check-job.js';
-import { minuteMs, ScheduleFixture } from '../../harness/tracker/schedule-fixture.js';
+import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
+import { checkJob } from '../../../shared/job/check-job.ts';
+import { minuteMs, ScheduleFixture } from '../../harness/tracker/schedule-fixture.ts';
 
 describe('managing a schedule', () => {
   let fixture: ScheduleFixture;

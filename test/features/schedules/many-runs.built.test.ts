@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { checkJob } from '../../../shared/job/check-job.js';
-import { CommitPipeline } from '../../../services/job-tracker/core/queue/commit-pipeline.js';
-import type { LoadedPartition } from '../../../services/job-tracker/store/queue-store.js';
-import { eventually } from '../../kit/eventually.js';
-import { ScheduleFixture } from '../../harness/tracker/schedule-fixture.js';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
+import { checkJob } from '../../../shared/job/check-job.ts';
+import { CommitPipeline } from '../../../services/job-tracker/core/queue/commit-pipeline.ts';
+import type { LoadedPartition } from '../../../services/job-tracker/store/queue-store.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { ScheduleFixture } from '../../harness/tracker/schedule-fixture.ts';
 
 const slots = 8;
 const waiting = 2_500;

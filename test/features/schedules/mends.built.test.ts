@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { ScheduleFixture } from '../../harness/tracker/schedule-fixture.js';
+import { ScheduleFixture } from '../../harness/tracker/schedule-fixture.ts';
 
 describe('the owner of schedules mends', () => {
   let fixture: ScheduleFixture;

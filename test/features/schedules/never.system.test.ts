@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { newId } from '../../../shared/ids.js';
-import { played } from '../../kit/played.js';
-import { scene } from '../../harness/played/scene.js';
+import { newId } from '../../../shared/ids.ts';
+import { played } from '../../kit/played.ts';
+import { scene } from '../../harness/played/scene.ts';
 
 it('a schedule with @never runs only as a follower or by hand, also after a resume and an edit', async () => {
   const ran: string[] = [];

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { toInstance } from '../../../services/job-tracker/core/reads/instance-views.js';
-import { minuteMs, ScheduleFixture } from '../../harness/tracker/schedule-fixture.js';
+import { toInstance } from '../../../services/job-tracker/core/reads/instance-views.ts';
+import { minuteMs, ScheduleFixture } from '../../harness/tracker/schedule-fixture.ts';
 
 describe('a schedule on a whole tracker', () => {
   let fixture: ScheduleFixture;

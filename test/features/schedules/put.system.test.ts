@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import type { TestScheduler } from '../../../services/embedded/testing.js';
-import { jobType } from '../../../services/task-tracker/job-type.js';
-import { unaryMethods } from '../../../shared/json-api/methods.js';
-import { played } from '../../kit/played.js';
+import type { TestScheduler } from '../../../services/embedded/testing.ts';
+import { jobType } from '../../../services/task-tracker/job-type.ts';
+import { unaryMethods } from '../../../shared/json-api/methods.ts';
+import { played } from '../../kit/played.ts';
 
 const name = { node_group: 'shop', task_id: 'digest' };
 const hourly = { ...name, type: 'digest', repeat_interval: '1h', payload: 'first' } as const;

@@ -1,11 +1,11 @@
 /** Runs that belong on one worker, or on another one. */
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { JobInput } from '../../../services/job-client/index.js';
-import { TaskTracker } from '../../../services/task-tracker/index.js';
-import { newId } from '../../../shared/ids.js';
-import { Fleet } from '../../harness/played/fleet.js';
-import { retentionMs } from '../../harness/played/played-tracker.js';
-import { minuteMs } from '../../harness/played/stage.js';
+import type { JobInput } from '../../../services/job-client/index.ts';
+import { TaskTracker } from '../../../services/task-tracker/index.ts';
+import { newId } from '../../../shared/ids.ts';
+import { Fleet } from '../../harness/played/fleet.ts';
+import { retentionMs } from '../../harness/played/played-tracker.ts';
+import { minuteMs } from '../../harness/played/stage.ts';
 
 const name = { node_group: 'g', task_id: 't' };
 const retried = { max_retry_times: 1, retry_policy: { delay: minuteMs } };

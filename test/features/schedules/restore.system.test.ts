@@ -1,7 +1,7 @@
 /** A deleted schedule can be restored. */
 import { expect, it } from 'vitest';
-import type { JobInput } from '../../../services/job-client/index.js';
-import { played } from '../../kit/played.js';
+import type { JobInput } from '../../../services/job-client/index.ts';
+import { played } from '../../kit/played.ts';
 
 const name = { task_id: 'sync', node_group: 'etl' };
 const hourly = { ...name, cron_expression: '0 * * * *', time_zone: 'UTC', payload: 'all' };

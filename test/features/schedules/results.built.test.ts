@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { sized } from '../../kit/sized.js';
-import { minuteMs, ScheduleFixture } from '../../harness/tracker/schedule-fixture.js';
+import { sized } from '../../kit/sized.ts';
+import { minuteMs, ScheduleFixture } from '../../harness/tracker/schedule-fixture.ts';
 
 // Tests the effects of each result for {cron, repeat} × {one run after the other, overlapping runs}.
 

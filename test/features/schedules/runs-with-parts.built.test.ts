@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { ScheduleFixture } from '../../harness/tracker/schedule-fixture.js';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
+import { ScheduleFixture } from '../../harness/tracker/schedule-fixture.ts';
 
 let open: ScheduleFixture;
 beforeEach(async () => {

@@ -1,13 +1,13 @@
 import { credentials } from '@grpc/grpc-js';
 import { afterEach, describe, expect, it } from 'vitest';
-import { loadSettings } from '../../../shared/config/load-settings.js';
-import { contract } from '../../../shared/grpc/contract.js';
-import { createServer, listen, shutDown } from '../../../shared/grpc/listen.js';
-import { silentLogger } from '../../../shared/log/logger.js';
-import { RepairFixture } from '../../harness/tracker/repair-fixture.js';
-import { jobTrackerSettings } from '../../../services/job-tracker/config.js';
-import type { InstanceRow } from '../../../services/job-tracker/store/status-store.js';
-import { serve } from '../../../services/job-tracker/rpc/serve.js';
+import { loadSettings } from '../../../shared/config/load-settings.ts';
+import { contract } from '../../../shared/grpc/contract.ts';
+import { createServer, listen, shutDown } from '../../../shared/grpc/listen.ts';
+import { silentLogger } from '../../../shared/log/logger.ts';
+import { RepairFixture } from '../../harness/tracker/repair-fixture.ts';
+import { jobTrackerSettings } from '../../../services/job-tracker/config.ts';
+import type { InstanceRow } from '../../../services/job-tracker/store/status-store.ts';
+import { serve } from '../../../services/job-tracker/rpc/serve.ts';
 
 const closing: (() => unknown)[] = [];
 afterEach(async () => {

@@ -1,7 +1,7 @@
 /** The command and the console say the same about a schedule, bring a deleted one back, and run samples. */
 import { expect, it } from 'vitest';
-import { open, page, shows, suite, useDeskPage } from '../../harness/console/desk-page.js';
-import { eventually } from '../../kit/eventually.js';
+import { open, page, shows, suite, useDeskPage } from '../../harness/console/desk-page.ts';
+import { eventually } from '../../kit/eventually.ts';
 
 useDeskPage();
 

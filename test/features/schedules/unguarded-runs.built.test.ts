@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { checkJob } from '../../../shared/job/check-job.js';
-import { ScheduleFixture } from '../../harness/tracker/schedule-fixture.js';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
+import { checkJob } from '../../../shared/job/check-job.ts';
+import { ScheduleFixture } from '../../harness/tracker/schedule-fixture.ts';
 
 describe('runs from when a schedule had no limit', () => {
   let fixture: ScheduleFixture;

@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import type { ScheduleRow } from '../../../services/job-tracker/store/schedule-store.js';
-import { toSchedule } from '../../../services/job-tracker/features/schedules/lists/schedule-views.js';
-import type { Schedule } from '../../../shared/grpc/generated/lts/v1/Schedule.js';
-import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { checkJobFields } from '../../../shared/job/check-job.js';
-import { minuteMs, ScheduleFixture } from '../../harness/tracker/schedule-fixture.js';
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { ScheduleRow } from '../../../services/job-tracker/store/schedule-store.ts';
+import { toSchedule } from '../../../services/job-tracker/features/schedules/lists/schedule-views.ts';
+import type { Schedule } from '../../../shared/grpc/generated/lts/v1/Schedule.ts';
+import { decodeJob, encodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
+import { checkJobFields } from '../../../shared/job/check-job.ts';
+import { minuteMs, ScheduleFixture } from '../../harness/tracker/schedule-fixture.ts';
 
 let fixture: ScheduleFixture;
 

@@ -5,10 +5,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
-import { eventually } from '../../kit/eventually.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { stateOf, Suite } from '../../harness/one-process/suite.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { stateOf, Suite } from '../../harness/one-process/suite.ts';
 
 it('a script sees neither the files nor the network of its host, and a cancel stops all its processes', async () => {
   const [folder, suite] = [mkdtempSync(join(tmpdir(), 'lts-isolated-')), new Suite()];

@@ -3,14 +3,14 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Instance, JobClient, type NewJob } from '../../../services/job-client/index.js';
-import { TaskTracker, type TaskTrackerOptions } from '../../../services/task-tracker/index.js';
-import { echoMethod, type EchoServers, startEchoServers } from '../../kit/echo-servers.js';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { type Postgres, postgresPrograms, startPostgres } from '../../kit/postgres.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { storesFor } from '../../kit/sized.js';
+import { type Instance, JobClient, type NewJob } from '../../../services/job-client/index.ts';
+import { TaskTracker, type TaskTrackerOptions } from '../../../services/task-tracker/index.ts';
+import { echoMethod, type EchoServers, startEchoServers } from '../../kit/echo-servers.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { type Postgres, postgresPrograms, startPostgres } from '../../kit/postgres.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { storesFor } from '../../kit/sized.ts';
 
 // System parts: none.
 

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import type { JobInput } from '../../../services/job-client/index.js';
-import type { Allocate } from '../../../services/task-tracker/index.js';
-import { Fleet } from '../../harness/played/fleet.js';
-import { retentionMs } from '../../harness/played/played-tracker.js';
-import { minuteMs } from '../../harness/played/stage.js';
+import type { JobInput } from '../../../services/job-client/index.ts';
+import type { Allocate } from '../../../services/task-tracker/index.ts';
+import { Fleet } from '../../harness/played/fleet.ts';
+import { retentionMs } from '../../harness/played/played-tracker.ts';
+import { minuteMs } from '../../harness/played/stage.ts';
 
 const balanced = (...loads: number[]): Partial<JobInput> => ({
   sharding: { count: loads.length, loads, allocation: 'BALANCED' },

@@ -1,8 +1,8 @@
 /** A broadcast runs every index, unless its work belongs to one machine. */
 import { expect, it } from 'vitest';
-import type { JobInput } from '../../../services/job-client/index.js';
-import { Outcome } from '../../../services/task-tracker/index.js';
-import { scene } from '../../harness/played/scene.js';
+import type { JobInput } from '../../../services/job-client/index.ts';
+import { Outcome } from '../../../services/task-tracker/index.ts';
+import { scene } from '../../harness/played/scene.ts';
 
 const name = { task_id: 't', node_group: 'm' };
 const broadcast = (more = {}) => ({ type: 'sweep', sharding: { broadcast: true, max_parallel: 1, ...more } });

@@ -2,10 +2,10 @@ import { once } from 'node:events';
 import { setTimeout } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
-import { DoNotRetry, Outcome, Postpone, type Runner } from '../../../services/task-tracker/index.js';
-import { jobType } from '../../../services/task-tracker/job-type.js';
-import { scene, step } from '../../harness/played/scene.js';
-import { eventually } from '../../kit/eventually.js';
+import { DoNotRetry, Outcome, Postpone, type Runner } from '../../../services/task-tracker/index.ts';
+import { jobType } from '../../../services/task-tracker/job-type.ts';
+import { scene, step } from '../../harness/played/scene.ts';
+import { eventually } from '../../kit/eventually.ts';
 
 const job = { task_id: 't', node_group: 'g', type: 'work' };
 

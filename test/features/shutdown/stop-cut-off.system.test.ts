@@ -4,15 +4,15 @@ import { createServer } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, type TestContext } from 'vitest';
-import { JobClient } from '../../../services/job-client/index.js';
-import { createAccess } from '../../kit/access-folder.js';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { lastingPort } from '../../kit/ports.js';
-import { startPostgres } from '../../kit/postgres.js';
-import { TcpProxy } from '../../kit/tcp-proxy.js';
-import { ZooKeeperServer } from '../../kit/zookeeper.js';
-import { ownServices } from '../../harness/cluster/own-services.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { createAccess } from '../../kit/access-folder.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { startPostgres } from '../../kit/postgres.ts';
+import { TcpProxy } from '../../kit/tcp-proxy.ts';
+import { ZooKeeperServer } from '../../kit/zookeeper.ts';
+import { ownServices } from '../../harness/cluster/own-services.ts';
 
 // The bounds are the grace times of the deploy files. Kubernetes spends 5 s of the gateway's before the signal.
 const graceMs = { gateway: 25_000, console: 30_000, worker: 60_000, standalone: 60_000 };

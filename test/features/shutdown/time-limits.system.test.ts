@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { JobClient } from '../../../services/job-client/index.js';
-import { ServiceProcess } from '../../kit/service-process.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
 
 const runners = `export const runners = {
   hang: ({ attempt }) => {

@@ -1,10 +1,10 @@
 // System parts: none.
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { JobClient } from '../../../services/job-client/index.js';
-import { TaskTracker } from '../../../services/task-tracker/index.js';
-import { eventually } from '../../kit/eventually.js';
-import { ownServices } from '../../harness/cluster/own-services.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { TaskTracker } from '../../../services/task-tracker/index.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { ownServices } from '../../harness/cluster/own-services.ts';
 
 it('drain() reports the results that no tracker has taken', async (test) => {
   const { folder, start } = ownServices(test);

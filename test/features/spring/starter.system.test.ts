@@ -2,17 +2,17 @@
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import type { NewJob } from '../../../services/job-client/index.js';
-import { packageRoot } from '../../../shared/package-root.js';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { sized } from '../../kit/sized.js';
-import { blocksOf } from '../../rules/blocks.js';
-import { FaultyProxy } from '../../harness/libraries/conformance/faulty-proxy.js';
-import { Server } from '../../harness/libraries/conformance/server.js';
-import { describeConformance } from '../../harness/libraries/conformance/suite.js';
-import { buildTimeoutMs, compileJava, javaWith } from '../../harness/libraries/jars.js';
-import { Program } from '../../harness/libraries/programs.js';
+import type { NewJob } from '../../../services/job-client/index.ts';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { sized } from '../../kit/sized.ts';
+import { blocksOf } from '../../rules/blocks.ts';
+import { FaultyProxy } from '../../harness/libraries/conformance/faulty-proxy.ts';
+import { Server } from '../../harness/libraries/conformance/server.ts';
+import { describeConformance } from '../../harness/libraries/conformance/suite.ts';
+import { buildTimeoutMs, compileJava, javaWith } from '../../harness/libraries/jars.ts';
+import { Program } from '../../harness/libraries/programs.ts';
 
 const server = new Server();
 const classes = join(server.folder, 'classes');

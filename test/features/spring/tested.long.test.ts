@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pg from 'pg';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
-import { ltsLauncher } from '../../kit/lts-launcher.js';
-import { startPostgres } from '../../kit/postgres.js';
-import { blocksOf } from '../../rules/blocks.js';
-import { bootVersion, buildTimeoutMs, filesIn, maven, quickJvm } from '../../harness/libraries/jars.js';
-import { outboxSchema } from '../../harness/libraries/outbox.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { ltsLauncher } from '../../kit/lts-launcher.ts';
+import { startPostgres } from '../../kit/postgres.ts';
+import { blocksOf } from '../../rules/blocks.ts';
+import { bootVersion, buildTimeoutMs, filesIn, maven, quickJvm } from '../../harness/libraries/jars.ts';
+import { outboxSchema } from '../../harness/libraries/outbox.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lts-tested-'));
 const repository = `-Dmaven.repo.local=${join(folder, 'repository')}`;

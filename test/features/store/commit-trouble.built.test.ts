@@ -1,7 +1,7 @@
-import { clusterStatus } from '../../../services/job-tracker/operations/status/cluster-status.js';
+import { clusterStatus } from '../../../services/job-tracker/operations/status/cluster-status.ts';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { CommitFailed } from '../../../services/job-tracker/store/commit-failed.js';
-import { RepairFixture } from '../../harness/tracker/repair-fixture.js';
+import { CommitFailed } from '../../../services/job-tracker/store/commit-failed.ts';
+import { RepairFixture } from '../../harness/tracker/repair-fixture.ts';
 
 let fixture: RepairFixture;
 

@@ -1,13 +1,13 @@
 import pg from 'pg';
 import { afterEach, describe, expect, it } from 'vitest';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { newId } from '../../../shared/ids.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { eventually } from '../../kit/eventually.js';
-import { Cluster, group } from '../../harness/cluster/cluster.js';
-import { conclude } from '../../harness/cluster/conclude.js';
-import { DirectClient } from '../../harness/cluster/direct-client.js';
-import { Load } from '../../harness/cluster/load.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { newId } from '../../../shared/ids.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { Cluster, group } from '../../harness/cluster/cluster.ts';
+import { conclude } from '../../harness/cluster/conclude.ts';
+import { DirectClient } from '../../harness/cluster/direct-client.ts';
+import { Load } from '../../harness/cluster/load.ts';
 
 const rounds = 4;
 

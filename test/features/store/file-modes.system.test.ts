@@ -3,12 +3,12 @@ import { chmodSync, globSync, mkdtempSync, readFileSync, rmSync, statSync } from
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { JobClient } from '../../../services/job-client/index.js';
-import { startStandalone } from '../../../services/standalone/app.js';
-import { standaloneSettings } from '../../../services/standalone/config.js';
-import { loadSettings } from '../../../shared/config/load-settings.js';
-import { silentLogger } from '../../../shared/log/logger.js';
-import { lts } from '../../kit/lts.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { startStandalone } from '../../../services/standalone/app.ts';
+import { standaloneSettings } from '../../../services/standalone/config.ts';
+import { loadSettings } from '../../../shared/config/load-settings.ts';
+import { silentLogger } from '../../../shared/log/logger.ts';
+import { lts } from '../../kit/lts.ts';
 
 const modeOf = (path: string): string => (statSync(path).mode & 0o777).toString(8);
 

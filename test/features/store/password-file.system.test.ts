@@ -2,11 +2,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { JobClient } from '../../../services/job-client/index.js';
-import { lts } from '../../kit/lts.js';
-import { administer, startPasswordPostgres } from '../../kit/password-postgres.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { systemPart } from '../../kit/system-parts.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { lts } from '../../kit/lts.ts';
+import { administer, startPasswordPostgres } from '../../kit/password-postgres.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { systemPart } from '../../kit/system-parts.ts';
 
 it('store, registry and backup take the password from a file, also after it has changed', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'lts-password-'));

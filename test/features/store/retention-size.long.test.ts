@@ -2,13 +2,13 @@ import Database from 'better-sqlite3';
 import { join } from 'node:path';
 import pg from 'pg';
 import { afterEach, describe, expect, it } from 'vitest';
-import { newId } from '../../../services/job-client/index.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import { eventually } from '../../kit/eventually.js';
-import { Cluster, group, type Tracker } from '../../harness/cluster/cluster.js';
-import { DirectClient } from '../../harness/cluster/direct-client.js';
-import { Load } from '../../harness/cluster/load.js';
+import { newId } from '../../../services/job-client/index.ts';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { Cluster, group, type Tracker } from '../../harness/cluster/cluster.ts';
+import { DirectClient } from '../../harness/cluster/direct-client.ts';
+import { Load } from '../../harness/cluster/load.ts';
 
 const limit = 48 * 1024 * 1024;
 /** At this rate, one minute, which is always kept, takes a third of the limit. */

@@ -1,7 +1,7 @@
 import { appendFileSync, existsSync } from 'node:fs';
-import type { RunnerContext, Runners } from '../../../services/task-tracker/index.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { runners as witnessed } from '../../harness/cluster/witness-runners.js';
+import type { RunnerContext, Runners } from '../../../services/task-tracker/index.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { runners as witnessed } from '../../harness/cluster/witness-runners.ts';
 
 async function opened(gate: string, signal: AbortSignal): Promise<void> {
   while (!existsSync(gate)) await systemClock.sleep(20, signal);

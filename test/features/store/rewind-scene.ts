@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
-import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
-import { packageRoot } from '../../../shared/package-root.js';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { Cluster, type ClusterOptions } from '../../harness/cluster/cluster.js';
-import { Load } from '../../harness/cluster/load.js';
+import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.ts';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { Cluster, type ClusterOptions } from '../../harness/cluster/cluster.ts';
+import { Load } from '../../harness/cluster/load.ts';
 
 interface ListedProblem {
   kind: string;

@@ -2,12 +2,12 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { JobClient, type JobResult } from '../../../services/job-client/index.js';
-import { startStandalone } from '../../../services/standalone/app.js';
-import { standaloneSettings } from '../../../services/standalone/config.js';
-import { loadSettings } from '../../../shared/config/load-settings.js';
-import { silentLogger } from '../../../shared/log/logger.js';
-import { startPostgres } from '../../kit/postgres.js';
+import { JobClient, type JobResult } from '../../../services/job-client/index.ts';
+import { startStandalone } from '../../../services/standalone/app.ts';
+import { standaloneSettings } from '../../../services/standalone/config.ts';
+import { loadSettings } from '../../../shared/config/load-settings.ts';
+import { silentLogger } from '../../../shared/log/logger.ts';
+import { startPostgres } from '../../kit/postgres.ts';
 
 it('standalone keeps its jobs in a PostgreSQL when told to', async () => {
   const dataDir = mkdtempSync(join(tmpdir(), 'standalone-'));

@@ -1,16 +1,16 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { startPgBouncer } from '../../kit/pgbouncer.js';
-import type { Postgres } from '../../kit/postgres.js';
-import { ReplicaPair, runSql } from '../../kit/replica-pair.js';
-import { sized } from '../../kit/sized.js';
-import { TcpProxy } from '../../kit/tcp-proxy.js';
-import type { ClusterOptions } from '../../harness/cluster/cluster.js';
-import { conclude } from '../../harness/cluster/conclude.js';
-import { expectGreaterToken, expectNoAttemptRepeated, expectProblem, RewindScene } from './rewind-scene.js';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { startPgBouncer } from '../../kit/pgbouncer.ts';
+import type { Postgres } from '../../kit/postgres.ts';
+import { ReplicaPair, runSql } from '../../kit/replica-pair.ts';
+import { sized } from '../../kit/sized.ts';
+import { TcpProxy } from '../../kit/tcp-proxy.ts';
+import type { ClusterOptions } from '../../harness/cluster/cluster.ts';
+import { conclude } from '../../harness/cluster/conclude.ts';
+import { expectGreaterToken, expectNoAttemptRepeated, expectProblem, RewindScene } from './rewind-scene.ts';
 
 const isLongRun = sized(false, true);
 

@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import { stream } from '../../../services/task-tracker/index.js';
-import { played } from '../../kit/played.js';
+import { stream } from '../../../services/task-tracker/index.ts';
+import { played } from '../../kit/played.ts';
 
 it.each(['empty', 'low'] as const)(
   'a stream with refill %s pauses after each fetch, and follows an edit of its job',

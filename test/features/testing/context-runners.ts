@@ -1,5 +1,5 @@
-import type { LtsError, Runner, RunnerContext, Runners } from '../../../services/task-tracker/index.js';
-import { isId } from '../../../shared/ids.js';
+import type { LtsError, Runner, RunnerContext, Runners } from '../../../services/task-tracker/index.ts';
+import { isId } from '../../../shared/ids.ts';
 
 /** A use of each member of the context, in this order. A new member does not compile until it has one. */
 export const uses: Record<keyof RunnerContext, Runner> = {

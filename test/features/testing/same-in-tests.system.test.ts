@@ -3,11 +3,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { Scheduler } from '../../../services/embedded/index.js';
-import { runOnce } from '../../../services/embedded/testing.js';
-import type { JobClient, JobInput } from '../../../services/job-client/index.js';
-import { played } from '../../kit/played.js';
-import { runners, uses } from './context-runners.js';
+import { Scheduler } from '../../../services/embedded/index.ts';
+import { runOnce } from '../../../services/embedded/testing.ts';
+import type { JobClient, JobInput } from '../../../services/job-client/index.ts';
+import { played } from '../../kit/played.ts';
+import { runners, uses } from './context-runners.ts';
 
 const workers = [{ nodeGroup: 'g', runners: new URL('context-runners.js', import.meta.url) }];
 

@@ -2,12 +2,12 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { setTimeout as delay } from 'node:timers/promises';
 import Database from 'better-sqlite3';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { JobClient, newId, outboxSchema } from '../../../services/job-client/index.js';
-import { type Runner, Postpone, RetryLater, stream, TaskTracker } from '../../../services/task-tracker/index.js';
-import { jobType } from '../../../services/task-tracker/job-type.js';
-import { insertOf } from '../../kit/outbox-database.js';
-import { played } from '../../kit/played.js';
-import { refusalOf } from '../../kit/refusal-of.js';
+import { JobClient, newId, outboxSchema } from '../../../services/job-client/index.ts';
+import { type Runner, Postpone, RetryLater, stream, TaskTracker } from '../../../services/task-tracker/index.ts';
+import { jobType } from '../../../services/task-tracker/job-type.ts';
+import { insertOf } from '../../kit/outbox-database.ts';
+import { played } from '../../kit/played.ts';
+import { refusalOf } from '../../kit/refusal-of.ts';
 
 const now = '2027-03-01T00:00:00Z';
 const start = Date.parse(now);

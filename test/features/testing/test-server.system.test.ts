@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import Sqlite from 'better-sqlite3';
 import { afterAll, beforeEach, expect, it, onTestFinished } from 'vitest';
-import { eventually } from '../../kit/eventually.js';
-import { ltsLauncher } from '../../kit/lts-launcher.js';
+import { eventually } from '../../kit/eventually.ts';
+import { ltsLauncher } from '../../kit/lts-launcher.ts';
 
 type Json = Record<string, unknown>;
 

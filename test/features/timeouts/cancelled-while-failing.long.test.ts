@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { record } from '../../checker/history.js';
-import { Cluster, group } from '../../harness/cluster/cluster.js';
-import { conclude } from '../../harness/cluster/conclude.js';
-import { Load } from '../../harness/cluster/load.js';
+import { record } from '../../checker/history.ts';
+import { Cluster, group } from '../../harness/cluster/cluster.ts';
+import { conclude } from '../../harness/cluster/conclude.ts';
+import { Load } from '../../harness/cluster/load.ts';
 
 const count = 150;
 

@@ -1,6 +1,6 @@
 import * as tracing from '@opentelemetry/api';
-import type { Runner, Runners } from '../../../services/task-tracker/index.js';
-import { startSdk } from '../../kit/otlp.js';
+import type { Runner, Runners } from '../../../services/task-tracker/index.ts';
+import { startSdk } from '../../kit/otlp.ts';
 
 // Only the flush at shutdown exports within a test.
 startSdk(process.env['TEST_OTLP_URL'] ?? '', 3_600_000);

@@ -3,15 +3,15 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as tracing from '@opentelemetry/api';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { JobClient, type NewJob, newId } from '../../../services/job-client/index.js';
-import { type Runners, TaskTracker } from '../../../services/task-tracker/index.js';
-import { group, otherGroup, stateOf, Suite, type Work } from '../../harness/one-process/suite.js';
-import { type EchoServers, echoMethod, startEchoServers } from '../../kit/echo-servers.js';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { OtlpReceiver, type ReceivedSpan, startSdk } from '../../kit/otlp.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { TcpProxy } from '../../kit/tcp-proxy.js';
+import { JobClient, type NewJob, newId } from '../../../services/job-client/index.ts';
+import { type Runners, TaskTracker } from '../../../services/task-tracker/index.ts';
+import { group, otherGroup, stateOf, Suite, type Work } from '../../harness/one-process/suite.ts';
+import { type EchoServers, echoMethod, startEchoServers } from '../../kit/echo-servers.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { OtlpReceiver, type ReceivedSpan, startSdk } from '../../kit/otlp.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { TcpProxy } from '../../kit/tcp-proxy.ts';
 
 // The example of W3C Trace Context.
 const [traceId, parentId] = ['0af7651916cd43dd8448eb211c80319c', 'b7ad6b7169203331'];

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { z } from 'zod';
-import { jobType } from '../../../services/task-tracker/job-type.js';
-import { played } from '../../kit/played.js';
+import { jobType } from '../../../services/task-tracker/job-type.ts';
+import { played } from '../../kit/played.ts';
 
 const tenant = '北京科技';
 const node_group = 'g';

@@ -1,9 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { describe, expect, expectTypeOf, it, onTestFinished, vi } from 'vitest';
 import { z } from 'zod';
-import { type JobOptions, jobType } from '../../../services/task-tracker/job-type.js';
-import { DoNotRetry, RetryLater } from '../../../services/task-tracker/index.js';
-import { scene } from '../../harness/played/scene.js';
+import { type JobOptions, jobType } from '../../../services/task-tracker/job-type.ts';
+import { DoNotRetry, RetryLater } from '../../../services/task-tracker/index.ts';
+import { scene } from '../../harness/played/scene.ts';
 
 const node_group = 'g';
 

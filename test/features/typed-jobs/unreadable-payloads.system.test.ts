@@ -1,12 +1,12 @@
 import { Client } from '@grpc/grpc-js';
 import { expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
-import type { JobInput } from '../../../services/job-client/index.js';
-import { durable, type Runner, type TaskTrackerOptions } from '../../../services/task-tracker/index.js';
-import { jobType } from '../../../services/task-tracker/job-type.js';
-import { openClient } from '../../../shared/grpc/channel.js';
-import { answerOf, startCall } from '../../../shared/grpc/unary-call.js';
-import { type Host, minuteMs, type PlayedWorker, Stage } from '../../harness/played/stage.js';
+import type { JobInput } from '../../../services/job-client/index.ts';
+import { durable, type Runner, type TaskTrackerOptions } from '../../../services/task-tracker/index.ts';
+import { jobType } from '../../../services/task-tracker/job-type.ts';
+import { openClient } from '../../../shared/grpc/channel.ts';
+import { answerOf, startCall } from '../../../shared/grpc/unary-call.ts';
+import { type Host, minuteMs, type PlayedWorker, Stage } from '../../harness/played/stage.ts';
 
 /** Workers whose releases know different kinds of mail. The effects are "WORKER PAYLOAD". */
 class Shop {

@@ -1,13 +1,13 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { JobClient, type JobInput } from '../../../services/job-client/index.js';
-import { TaskTracker } from '../../../services/task-tracker/index.js';
-import type { ResponseOf } from '../../../shared/grpc/methods.js';
-import { newId } from '../../../shared/ids.js';
-import { Caller } from '../../harness/protocol/caller.js';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { Cluster, group } from '../../harness/cluster/cluster.js';
-import { ownServices } from '../../harness/cluster/own-services.js';
+import { JobClient, type JobInput } from '../../../services/job-client/index.ts';
+import { TaskTracker } from '../../../services/task-tracker/index.ts';
+import type { ResponseOf } from '../../../shared/grpc/methods.ts';
+import { newId } from '../../../shared/ids.ts';
+import { Caller } from '../../harness/protocol/caller.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { Cluster, group } from '../../harness/cluster/cluster.ts';
+import { ownServices } from '../../harness/cluster/own-services.ts';
 
 const name = (id: string): { node_group: string; request_id: string } => ({ node_group: group, request_id: id });
 const job = (id: string): JobInput => ({ ...name(id), task_id: newId(), payload: id });

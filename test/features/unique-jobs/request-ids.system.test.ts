@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { DoNotRetry } from '../../../services/task-tracker/index.js';
-import { jobType } from '../../../services/task-tracker/job-type.js';
-import { restartableScene, task } from '../../harness/played/effects.js';
+import { DoNotRetry } from '../../../services/task-tracker/index.ts';
+import { jobType } from '../../../services/task-tracker/job-type.ts';
+import { restartableScene, task } from '../../harness/played/effects.ts';
 
 const job = { ...task, request_id: 'invoice 17/ü\0' };
 const name = { node_group: 'g', request_id: job.request_id };

@@ -4,17 +4,17 @@ import { join } from 'node:path';
 import { credentials, Metadata } from '@grpc/grpc-js';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
-import { type Instance, JobClient, type NewJob } from '../../../services/job-client/index.js';
-import { type RunningStandalone, startStandalone } from '../../../services/standalone/app.js';
-import { standaloneSettings } from '../../../services/standalone/config.js';
-import { Outcome, type Runners, TaskTracker } from '../../../services/task-tracker/index.js';
-import { loadSettings } from '../../../shared/config/load-settings.js';
-import { fromGrpcError } from '../../../shared/errors/grpc-status.js';
-import { contract } from '../../../shared/grpc/contract.js';
-import { silentLogger } from '../../../shared/log/logger.js';
-import { createAccess } from '../../kit/access-folder.js';
-import { eventually } from '../../kit/eventually.js';
-import { type Ended, lts } from '../../kit/lts.js';
+import { type Instance, JobClient, type NewJob } from '../../../services/job-client/index.ts';
+import { type RunningStandalone, startStandalone } from '../../../services/standalone/app.ts';
+import { standaloneSettings } from '../../../services/standalone/config.ts';
+import { Outcome, type Runners, TaskTracker } from '../../../services/task-tracker/index.ts';
+import { loadSettings } from '../../../shared/config/load-settings.ts';
+import { fromGrpcError } from '../../../shared/errors/grpc-status.ts';
+import { contract } from '../../../shared/grpc/contract.ts';
+import { silentLogger } from '../../../shared/log/logger.ts';
+import { createAccess } from '../../kit/access-folder.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { type Ended, lts } from '../../kit/lts.ts';
 
 /* Signals and approvals as people use them: with tokens, by command and library. */
 

@@ -1,11 +1,11 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
-import { JobClient } from '../../../services/job-client/index.js';
-import { eventually } from '../../kit/eventually.js';
-import type { ServiceProcess } from '../../kit/service-process.js';
-import { Random } from '../../simulation/random.js';
-import { Cluster, group } from '../../harness/cluster/cluster.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { eventually } from '../../kit/eventually.ts';
+import type { ServiceProcess } from '../../kit/service-process.ts';
+import { Random } from '../../simulation/random.ts';
+import { Cluster, group } from '../../harness/cluster/cluster.ts';
 
 const saves = 1_000;
 

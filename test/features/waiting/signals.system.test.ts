@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import type { JobInput } from '../../../services/job-client/index.js';
-import { Outcome } from '../../../services/task-tracker/index.js';
-import type { NewStepJob } from '../../../shared/job/new-fields.js';
-import { type RestartableScene, restartableScene, task } from '../../harness/played/effects.js';
+import type { JobInput } from '../../../services/job-client/index.ts';
+import { Outcome } from '../../../services/task-tracker/index.ts';
+import type { NewStepJob } from '../../../shared/job/new-fields.ts';
+import { type RestartableScene, restartableScene, task } from '../../harness/played/effects.ts';
 
 function shop(): Promise<RestartableScene> {
   return restartableScene((effects) => ({

@@ -1,9 +1,9 @@
 // System parts: none.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Instance, NewStep } from '../../../services/job-client/index.js';
-import { eventually } from '../../kit/eventually.js';
-import { storesFor } from '../../kit/sized.js';
-import { group, stateOf, Suite, type Work } from '../../harness/one-process/suite.js';
+import type { Instance, NewStep } from '../../../services/job-client/index.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { storesFor } from '../../kit/sized.ts';
+import { group, stateOf, Suite, type Work } from '../../harness/one-process/suite.ts';
 
 const newYear = '0 0 1 1 *';
 const stepsOf = (...steps: NewStep[]): Work => ({ workflow: { steps } });

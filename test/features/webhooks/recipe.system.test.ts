@@ -5,8 +5,8 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { played } from '../../kit/played.js';
-import { blocksOf } from '../../rules/blocks.js';
+import { played } from '../../kit/played.ts';
+import { blocksOf } from '../../rules/blocks.ts';
 
 /** Bodies with their signatures, from `openssl dgst -sha256 -hmac secret`. */
 const [first, second] = [

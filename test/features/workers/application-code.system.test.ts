@@ -4,14 +4,14 @@ import { PassThrough, Readable } from 'node:stream';
 import { setTimeout } from 'node:timers/promises';
 import { runInNewContext } from 'node:vm';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { runOnce } from '../../../services/embedded/testing.js';
-import { JobClient, JobFailed, newId } from '../../../services/job-client/index.js';
-import { type Runner, stream, TaskTracker, withHooks } from '../../../services/task-tracker/index.js';
-import { jobType } from '../../../services/task-tracker/job-type.js';
-import { eventually } from '../../kit/eventually.js';
-import { played } from '../../kit/played.js';
-import { lastingPort } from '../../kit/ports.js';
-import { scene } from '../../harness/played/scene.js';
+import { runOnce } from '../../../services/embedded/testing.ts';
+import { JobClient, JobFailed, newId } from '../../../services/job-client/index.ts';
+import { type Runner, stream, TaskTracker, withHooks } from '../../../services/task-tracker/index.ts';
+import { jobType } from '../../../services/task-tracker/job-type.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { played } from '../../kit/played.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { scene } from '../../harness/played/scene.ts';
 
 const job = { task_id: 't', node_group: 'g' };
 

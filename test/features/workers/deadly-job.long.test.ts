@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { eventually } from '../../kit/eventually.js';
-import type { ServiceProcess } from '../../kit/service-process.js';
-import { Cluster } from '../../harness/cluster/cluster.js';
-import { conclude } from '../../harness/cluster/conclude.js';
-import { Load } from '../../harness/cluster/load.js';
+import { eventually } from '../../kit/eventually.ts';
+import type { ServiceProcess } from '../../kit/service-process.ts';
+import { Cluster } from '../../harness/cluster/cluster.ts';
+import { conclude } from '../../harness/cluster/conclude.ts';
+import { Load } from '../../harness/cluster/load.ts';
 
 describe('a job kills every worker it meets', () => {
   let cluster: Cluster;

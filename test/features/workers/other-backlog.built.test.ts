@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { encodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { checkJob } from '../../../shared/job/check-job.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { type FakeWorker, RepairFixture } from '../../harness/tracker/repair-fixture.js';
+import { encodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
+import { checkJob } from '../../../shared/job/check-job.ts';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { type FakeWorker, RepairFixture } from '../../harness/tracker/repair-fixture.ts';
 
 /** Many more jobs than a group has in memory. */
 const backlog = 12_000;

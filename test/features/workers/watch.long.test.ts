@@ -2,11 +2,11 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, it, onTestFinished } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
-import { eventually } from '../../kit/eventually.js';
-import { taskOf } from '../../kit/fake-tracker-for-workers.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { cleanUp, fakeTracker, folder } from '../../kit/worker.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { taskOf } from '../../kit/fake-tracker-for-workers.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { cleanUp, fakeTracker, folder } from '../../kit/worker.ts';
 
 afterEach(cleanUp);
 

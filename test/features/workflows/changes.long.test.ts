@@ -1,10 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { Cluster, group } from '../../harness/cluster/cluster.js';
-import { runners, step } from './workflow-runners.js';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { Cluster, group } from '../../harness/cluster/cluster.ts';
+import { runners, step } from './workflow-runners.ts';
 
 let cluster: Cluster | undefined;
 afterEach(async () => {

@@ -1,10 +1,10 @@
 /** Steps for each item and for any failure, and limits, in the page of a workflow run. */
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { TaskTracker } from '../../../services/task-tracker/index.js';
-import { eventually } from '../../kit/eventually.js';
-import { openPage, startBrowser } from '../../harness/console/browser.js';
-import { type ConsoleCluster, startEmptyCluster } from '../../harness/console/clusters.js';
+import { TaskTracker } from '../../../services/task-tracker/index.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { openPage, startBrowser } from '../../harness/console/browser.ts';
+import { type ConsoleCluster, startEmptyCluster } from '../../harness/console/clusters.ts';
 
 let browser: Browser;
 let cluster: ConsoleCluster;

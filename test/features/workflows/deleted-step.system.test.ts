@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
-import { notedCause } from '../../../services/task-tracker/run/noted-cause.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { newId } from '../../../shared/ids.js';
-import { silentLogger } from '../../../shared/log/logger.js';
-import { planSteps } from '../../../shared/workflow/plan-steps.js';
-import { forgottenId } from '../../../services/job-tracker/core/admit/check-id.js';
-import { runElsewhere } from '../../../services/task-tracker/workflow/run-elsewhere.js';
-import type { WorkflowContext } from '../../../services/task-tracker/workflow/run-workflow.js';
+import { notedCause } from '../../../services/task-tracker/run/noted-cause.ts';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
+import { newId } from '../../../shared/ids.ts';
+import { silentLogger } from '../../../shared/log/logger.ts';
+import { planSteps } from '../../../shared/workflow/plan-steps.ts';
+import { forgottenId } from '../../../services/job-tracker/core/admit/check-id.ts';
+import { runElsewhere } from '../../../services/task-tracker/workflow/run-elsewhere.ts';
+import type { WorkflowContext } from '../../../services/task-tracker/workflow/run-workflow.ts';
 
 it('says that the end of a step is unknown if its job is deleted, and starts no handler', async () => {
   const call = async (_signal: AbortSignal, name: string): Promise<never> => {

@@ -2,10 +2,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
-import { type Instance, JobClient, type JobFailed } from '../../../services/job-client/index.js';
-import { eventually } from '../../kit/eventually.js';
-import { storesFor } from '../../kit/sized.js';
-import { Cluster, group } from '../../harness/cluster/cluster.js';
+import { type Instance, JobClient, type JobFailed } from '../../../services/job-client/index.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { storesFor } from '../../kit/sized.ts';
+import { Cluster, group } from '../../harness/cluster/cluster.ts';
 
 const runners = `export const runners = {
   list: ({ job }) => Array.from({ length: Number(job.text()) }, (_, at) => at),

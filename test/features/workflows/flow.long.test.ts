@@ -1,11 +1,11 @@
 // System parts: none.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Instance } from '../../../services/job-client/index.js';
-import type { NewStep, NewWorkflow } from '../../../shared/job/new-fields.js';
-import { eventually } from '../../kit/eventually.js';
-import { storesFor } from '../../kit/sized.js';
-import { group, otherGroup, stateOf, Suite, type Work } from '../../harness/one-process/suite.js';
-import type { Visit } from '../../harness/one-process/witness.js';
+import type { Instance } from '../../../services/job-client/index.ts';
+import type { NewStep, NewWorkflow } from '../../../shared/job/new-fields.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { storesFor } from '../../kit/sized.ts';
+import { group, otherGroup, stateOf, Suite, type Work } from '../../harness/one-process/suite.ts';
+import type { Visit } from '../../harness/one-process/witness.ts';
 
 const step = (name: string, more: Partial<NewStep> = {}): NewStep => ({ name, job: { type: 'work' }, ...more });
 const alarm = step('alarm', { on_any_failure: true });

@@ -2,14 +2,14 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
-import { JobClient } from '../../../services/job-client/index.js';
-import { partitionOf } from '../../../shared/partition.js';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { storesFor } from '../../kit/sized.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { Cluster, group } from '../../harness/cluster/cluster.js';
-import { runners, step } from './workflow-runners.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { partitionOf } from '../../../shared/partition.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { storesFor } from '../../kit/sized.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { Cluster, group } from '../../harness/cluster/cluster.ts';
+import { runners, step } from './workflow-runners.ts';
 
 let cluster: Cluster | undefined;
 let client: JobClient | undefined;

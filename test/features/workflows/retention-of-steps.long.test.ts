@@ -1,11 +1,11 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
-import { JobClient } from '../../../services/job-client/index.js';
-import { toLtsError } from '../../../shared/errors/lts-error.js';
-import { eventually } from '../../kit/eventually.js';
-import { Cluster, group } from '../../harness/cluster/cluster.js';
-import { runners, step } from './workflow-runners.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { toLtsError } from '../../../shared/errors/lts-error.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { Cluster, group } from '../../harness/cluster/cluster.ts';
+import { runners, step } from './workflow-runners.ts';
 
 /** The retention is a minute, and PostgreSQL deletes whole minutes. */
 const timeoutMs = 900_000;

@@ -1,13 +1,13 @@
 /** A run has a step or part in another group, and one of the two groups is paused for a long time. */
 import { expect, it, onTestFinished, vi } from 'vitest';
-import type { Runner } from '../../../services/task-tracker/index.js';
-import { derivedId, timeOfId } from '../../../shared/ids.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { Payouts, type RunnersOf, task } from '../../harness/played/payouts.js';
-import { retentionMs } from '../../harness/played/played-tracker.js';
-import { minuteMs } from '../../harness/played/stage.js';
-import { startPostgres } from '../../kit/postgres.js';
-import { flow, type Job, step } from '../reruns/billing.js';
+import type { Runner } from '../../../services/task-tracker/index.ts';
+import { derivedId, timeOfId } from '../../../shared/ids.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { Payouts, type RunnersOf, task } from '../../harness/played/payouts.ts';
+import { retentionMs } from '../../harness/played/played-tracker.ts';
+import { minuteMs } from '../../harness/played/stage.ts';
+import { startPostgres } from '../../kit/postgres.ts';
+import { flow, type Job, step } from '../reruns/billing.ts';
 
 const shipping = { type: 'pay', payload: 'ship', node_group: 'far' };
 const workflow = flow(step('charge', [], { type: 'charge' }), step('ship', ['charge'], shipping));

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { type Flow, scene, step } from '../../harness/played/scene.js';
-import { submitKept } from '../../kit/submit-kept.js';
+import { type Flow, scene, step } from '../../harness/played/scene.ts';
+import { submitKept } from '../../kit/submit-kept.ts';
 
 const approval = { job: { wait: { approval: true, timeout: '2d' } } };
 const awaiting = (signal: string): Flow['steps'][number] =>

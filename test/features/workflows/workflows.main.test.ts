@@ -1,10 +1,10 @@
 // System parts: none.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { NewStep } from '../../../shared/job/new-fields.js';
-import { eventually } from '../../kit/eventually.js';
-import { storesFor } from '../../kit/sized.js';
-import { workflowRules } from '../../kit/workflow-rules.js';
-import { group, otherGroup, stateOf, Suite } from '../../harness/one-process/suite.js';
+import type { NewStep } from '../../../shared/job/new-fields.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { storesFor } from '../../kit/sized.ts';
+import { workflowRules } from '../../kit/workflow-rules.ts';
+import { group, otherGroup, stateOf, Suite } from '../../harness/one-process/suite.ts';
 
 const step = (name: string, more: Partial<NewStep> = {}): NewStep => ({ name, job: { type: 'work' }, ...more });
 const far = { type: 'single', node_group: otherGroup };

@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { sourcePath } from '../../harness/import/sources.js';
-import { eventually } from '../../kit/eventually.js';
-import { XxlFixture } from './xxl-fixture.js';
+import { sourcePath } from '../../harness/import/sources.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { XxlFixture } from './xxl-fixture.ts';
 
 it('an executor gets imported jobs and their children as the dump has them', async () => {
   const xxl = await XxlFixture.start();

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { buildTimeoutMs } from '../../harness/libraries/jars.js';
-import { eventually } from '../../kit/eventually.js';
-import { javaApplication } from '../../kit/java-application.js';
-import { type Bridge, type CommandLine, type PackageExecutor, XxlFixture } from './xxl-fixture.js';
+import { buildTimeoutMs } from '../../harness/libraries/jars.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { javaApplication } from '../../kit/java-application.ts';
+import { type Bridge, type CommandLine, type PackageExecutor, XxlFixture } from './xxl-fixture.ts';
 
 const versions = ['2.5.0', '3.3.2'];
 const retried = { max_retry_times: 1, retry_policy: { delay: 1 } };

@@ -1,7 +1,7 @@
 import { describe, expect, it, type TestContext } from 'vitest';
-import type { ClusterOptions } from '../../harness/cluster/cluster.js';
-import { eventually } from '../../kit/eventually.js';
-import { type Bridge, XxlFixture } from './xxl-fixture.js';
+import type { ClusterOptions } from '../../harness/cluster/cluster.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { type Bridge, XxlFixture } from './xxl-fixture.ts';
 
 const app = 'shop';
 

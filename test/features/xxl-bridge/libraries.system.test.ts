@@ -1,8 +1,8 @@
 // System parts: none.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { eventually } from '../../kit/eventually.js';
-import type { WireExecutor } from '../../harness/protocol/wire-executor.js';
-import { type Bridge, token, XxlFixture } from './xxl-fixture.js';
+import { eventually } from '../../kit/eventually.ts';
+import type { WireExecutor } from '../../harness/protocol/wire-executor.ts';
+import { type Bridge, token, XxlFixture } from './xxl-fixture.ts';
 
 const python = 'Python/3.11 aiohttp/3.8.4';
 const go = 'Go-http-client/1.1';

@@ -3,14 +3,14 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { JobClient } from '../../../services/job-client/index.js';
-import { startJobTracker } from '../../../services/job-tracker/app.js';
-import { jobTrackerSettings } from '../../../services/job-tracker/config.js';
-import { startXxlBridge } from '../../../services/xxl-bridge/app.js';
-import { xxlBridgeSettings } from '../../../services/xxl-bridge/config.js';
-import { loadSettings } from '../../../shared/config/load-settings.js';
-import { silentLogger as log } from '../../../shared/log/logger.js';
-import { startPackageExecutor, token } from './xxl-fixture.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { startJobTracker } from '../../../services/job-tracker/app.ts';
+import { jobTrackerSettings } from '../../../services/job-tracker/config.ts';
+import { startXxlBridge } from '../../../services/xxl-bridge/app.ts';
+import { xxlBridgeSettings } from '../../../services/xxl-bridge/config.ts';
+import { loadSettings } from '../../../shared/config/load-settings.ts';
+import { silentLogger as log } from '../../../shared/log/logger.ts';
+import { startPackageExecutor, token } from './xxl-fixture.ts';
 
 it('an executor with the package xxl-job runs a job behind the bridge', async () => {
   const dataDir = mkdtempSync(join(tmpdir(), 'lts-xxl-'));

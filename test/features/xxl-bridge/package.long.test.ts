@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { eventually } from '../../kit/eventually.js';
-import { type Bridge, XxlFixture } from './xxl-fixture.js';
+import { eventually } from '../../kit/eventually.ts';
+import { type Bridge, XxlFixture } from './xxl-fixture.ts';
 
 let xxl: XxlFixture;
 let bridge: Bridge;

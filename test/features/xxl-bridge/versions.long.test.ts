@@ -1,12 +1,12 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { NewJob } from '../../../services/job-client/index.js';
-import { issueCertificate } from '../../kit/issue-certificate.js';
-import { eventually } from '../../kit/eventually.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { versions, WireExecutor } from '../../harness/protocol/wire-executor.js';
-import { type Bridge, token, vault, XxlFixture } from './xxl-fixture.js';
+import type { NewJob } from '../../../services/job-client/index.ts';
+import { issueCertificate } from '../../kit/issue-certificate.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { versions, WireExecutor } from '../../harness/protocol/wire-executor.ts';
+import { type Bridge, token, vault, XxlFixture } from './xxl-fixture.ts';
 
 let xxl: XxlFixture;
 let bridge: Bridge;

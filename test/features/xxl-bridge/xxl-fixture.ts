@@ -3,13 +3,13 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { type Instance, JobClient, type NewJob } from '../../../services/job-client/index.js';
-import { Cluster, type ClusterOptions } from '../../harness/cluster/cluster.js';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { lastingPort } from '../../kit/ports.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { type Version, WireExecutor, type WireRun } from '../../harness/protocol/wire-executor.js';
+import { type Instance, JobClient, type NewJob } from '../../../services/job-client/index.ts';
+import { Cluster, type ClusterOptions } from '../../harness/cluster/cluster.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { type Version, WireExecutor, type WireRun } from '../../harness/protocol/wire-executor.ts';
 
 export const token = 'token-of-all-apps';
 /** The app with a token of its own. */

@@ -1,15 +1,15 @@
 import { credentials } from '@grpc/grpc-js';
-import { channelAccess, serverName } from '../../../shared/access/access.js';
-import { contract } from '../../../shared/grpc/contract.js';
-import type { Attempt__Output } from '../../../shared/grpc/generated/lts/v1/Attempt.js';
-import type { GetClusterResponse__Output } from '../../../shared/grpc/generated/lts/v1/GetClusterResponse.js';
-import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
-import type { ListInstancesRequest } from '../../../shared/grpc/generated/lts/v1/ListInstancesRequest.js';
-import type { ListInstancesResponse__Output } from '../../../shared/grpc/generated/lts/v1/ListInstancesResponse.js';
-import type { Node__Output } from '../../../shared/grpc/generated/lts/v1/Node.js';
-import type { OwedFeedback__Output } from '../../../shared/grpc/generated/lts/v1/OwedFeedback.js';
-import type { Queue__Output } from '../../../shared/grpc/generated/lts/v1/Queue.js';
-import { clientOptions } from '../../../shared/grpc/options.js';
+import { channelAccess, serverName } from '../../../shared/access/access.ts';
+import { contract } from '../../../shared/grpc/contract.ts';
+import type { Attempt__Output } from '../../../shared/grpc/generated/lts/v1/Attempt.ts';
+import type { GetClusterResponse__Output } from '../../../shared/grpc/generated/lts/v1/GetClusterResponse.ts';
+import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.ts';
+import type { ListInstancesRequest } from '../../../shared/grpc/generated/lts/v1/ListInstancesRequest.ts';
+import type { ListInstancesResponse__Output } from '../../../shared/grpc/generated/lts/v1/ListInstancesResponse.ts';
+import type { Node__Output } from '../../../shared/grpc/generated/lts/v1/Node.ts';
+import type { OwedFeedback__Output } from '../../../shared/grpc/generated/lts/v1/OwedFeedback.ts';
+import type { Queue__Output } from '../../../shared/grpc/generated/lts/v1/Queue.ts';
+import { clientOptions } from '../../../shared/grpc/options.ts';
 
 type Answer<Res> = (error: unknown, response?: Res) => void;
 

@@ -1,18 +1,18 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { packageRoot } from '../../../shared/package-root.js';
-import { partitionOf } from '../../../shared/partition.js';
-import { Program } from '../../chaos/program.js';
-import { record } from '../../checker/history.js';
-import { eventually } from '../../kit/eventually.js';
-import { lastingPort } from '../../kit/ports.js';
-import { type Postgres, startPostgres } from '../../kit/postgres.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { TcpProxy } from '../../kit/tcp-proxy.js';
-import { ZooKeeperServer } from '../../kit/zookeeper.js';
-import { Admin } from './admin.js';
-import { Witness } from './witness.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { partitionOf } from '../../../shared/partition.ts';
+import { Program } from '../../chaos/program.ts';
+import { record } from '../../checker/history.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { type Postgres, startPostgres } from '../../kit/postgres.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { TcpProxy } from '../../kit/tcp-proxy.ts';
+import { ZooKeeperServer } from '../../kit/zookeeper.ts';
+import { Admin } from './admin.ts';
+import { Witness } from './witness.ts';
 
 /** Parts of a cluster. */
 export interface ClusterOptions {

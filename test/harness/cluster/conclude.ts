@@ -1,17 +1,17 @@
-import type { Attempt__Output } from '../../../shared/grpc/generated/lts/v1/Attempt.js';
-import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
-import type { Queue__Output } from '../../../shared/grpc/generated/lts/v1/Queue.js';
-import { ZooKeeperRegistry } from '../../../shared/registry/registries/zookeeper/zookeeper-registry.js';
-import { silentLogger } from '../../../shared/log/logger.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { PostgresRegistry } from '../../../services/job-tracker/store/postgres/registry/postgres-registry.js';
-import { checkHistory, type Violation } from '../../checker/check-history.js';
-import { readHistory, record, resultLength } from '../../checker/history.js';
-import { recordResent } from '../../checker/record-resent.js';
-import { eventually } from '../../kit/eventually.js';
-import type { Admin } from './admin.js';
-import { type Cluster, sessionMs } from './cluster.js';
-import type { Load } from './load.js';
+import type { Attempt__Output } from '../../../shared/grpc/generated/lts/v1/Attempt.ts';
+import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.ts';
+import type { Queue__Output } from '../../../shared/grpc/generated/lts/v1/Queue.ts';
+import { ZooKeeperRegistry } from '../../../shared/registry/registries/zookeeper/zookeeper-registry.ts';
+import { silentLogger } from '../../../shared/log/logger.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { PostgresRegistry } from '../../../services/job-tracker/store/postgres/registry/postgres-registry.ts';
+import { checkHistory, type Violation } from '../../checker/check-history.ts';
+import { readHistory, record, resultLength } from '../../checker/history.ts';
+import { recordResent } from '../../checker/record-resent.ts';
+import { eventually } from '../../kit/eventually.ts';
+import type { Admin } from './admin.ts';
+import { type Cluster, sessionMs } from './cluster.ts';
+import type { Load } from './load.ts';
 
 const readAtOnce = 20;
 

@@ -1,10 +1,10 @@
 import { credentials } from '@grpc/grpc-js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { fromGrpcError } from '../../../shared/errors/grpc-status.js';
-import { contract } from '../../../shared/grpc/contract.js';
-import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.js';
-import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { clientOptions } from '../../../shared/grpc/options.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { fromGrpcError } from '../../../shared/errors/grpc-status.ts';
+import { contract } from '../../../shared/grpc/contract.ts';
+import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.ts';
+import { clientOptions } from '../../../shared/grpc/options.ts';
 
 const connectTimeoutMs = 10_000;
 

@@ -4,10 +4,10 @@ import {
   type JobResult,
   type NewJob,
   type SubmitResult,
-} from '../../../services/job-client/index.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { record } from '../../checker/history.js';
-import { type Cluster, group } from './cluster.js';
+} from '../../../services/job-client/index.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { record } from '../../checker/history.ts';
+import { type Cluster, group } from './cluster.ts';
 
 /** The group that receives the results. */
 export const clientGroup = 'clients';

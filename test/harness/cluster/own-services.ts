@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'vitest';
-import { ServiceProcess } from '../../kit/service-process.js';
+import { ServiceProcess } from '../../kit/service-process.ts';
 
 /** A temporary folder, and real processes that run in it. */
 export interface OwnServices {

@@ -1,8 +1,8 @@
 import { existsSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import { DoNotRetry, RetryLater, type RunnerContext, type Runners } from '../../../services/task-tracker/index.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { resultLength } from '../../checker/history.js';
+import { DoNotRetry, RetryLater, type RunnerContext, type Runners } from '../../../services/task-tracker/index.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { resultLength } from '../../checker/history.ts';
 
 /** The field of `ext_params` that names the folder of the history. */
 const folderParam = 'history';

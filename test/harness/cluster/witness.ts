@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Ended, Started } from '../../checker/history.js';
+import type { Ended, Started } from '../../checker/history.ts';
 
 /** A line of the witness: with the task and the wall time of the worker. */
 export type WitnessLine = (Started | (Ended & { fence: number })) & { task: string; at: number };

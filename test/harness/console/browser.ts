@@ -1,5 +1,5 @@
 import { type Browser, type BrowserContext, chromium, type Page } from 'playwright-core';
-import { systemPart } from '../../kit/system-parts.js';
+import { systemPart } from '../../kit/system-parts.ts';
 
 /** Ends what hangs. No busy machine needs it. */
 const browserTimeoutMs = 180_000;

@@ -1,13 +1,13 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { JobClient } from '../../../services/job-client/index.js';
-import { startSample } from '../../../services/sample/app.js';
-import { type RunningStandalone, startStandalone } from '../../../services/standalone/app.js';
-import { standaloneSettings } from '../../../services/standalone/config.js';
-import { loadSettings } from '../../../shared/config/load-settings.js';
-import { silentLogger } from '../../../shared/log/logger.js';
-import { eventually } from '../../kit/eventually.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { startSample } from '../../../services/sample/app.ts';
+import { type RunningStandalone, startStandalone } from '../../../services/standalone/app.ts';
+import { standaloneSettings } from '../../../services/standalone/config.ts';
+import { loadSettings } from '../../../shared/config/load-settings.ts';
+import { silentLogger } from '../../../shared/log/logger.ts';
+import { eventually } from '../../kit/eventually.ts';
 
 /** A small cluster, for use in a browser. */
 export interface ConsoleCluster {

@@ -1,7 +1,7 @@
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach } from 'vitest';
-import { openPage } from './browser.js';
-import { Desk } from './desk.js';
+import { openPage } from './browser.ts';
+import { Desk } from './desk.ts';
 
 export let desk: Desk;
 export let suite: Desk['suite'];

@@ -2,9 +2,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { parse } from 'yaml';
-import { Suite } from '../one-process/suite.js';
-import { type EchoServers, startEchoServers } from '../../kit/echo-servers.js';
-import { startBrowser } from './browser.js';
+import { Suite } from '../one-process/suite.ts';
+import { type EchoServers, startEchoServers } from '../../kit/echo-servers.ts';
+import { startBrowser } from './browser.ts';
 
 /** Values for inputs, by their names: a text or a choice, a tick, or the rows of a list or map. */
 export type Typed = Readonly<Record<string, string | boolean | readonly (string | readonly [string, string])[]>>;

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { eventually } from '../../kit/eventually.js';
-import type { WatchedPage } from './browser.js';
+import { eventually } from '../../kit/eventually.ts';
+import type { WatchedPage } from './browser.ts';
 
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 

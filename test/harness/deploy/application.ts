@@ -4,9 +4,9 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
-import { npmEnv } from './outside-project.js';
-import { eventually } from '../../kit/eventually.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { npmEnv } from './outside-project.ts';
+import { eventually } from '../../kit/eventually.ts';
 
 /** Folder that keeps the installed packages between runs. Delete an application in it to install it again. */
 const keptIn = process.env['TEST_APPLICATIONS_DIR'];

@@ -2,15 +2,15 @@ import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { packageRoot } from '../../../shared/package-root.js';
-import { eventually } from '../../kit/eventually.js';
-import { type Ended, lts } from '../../kit/lts.js';
-import { lastingPort } from '../../kit/ports.js';
-import { startPasswordPostgres } from '../../kit/password-postgres.js';
-import type { Postgres } from '../../kit/postgres.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { systemPart } from '../../kit/system-parts.js';
-import { ZooKeeperServer } from '../../kit/zookeeper.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { type Ended, lts } from '../../kit/lts.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { startPasswordPostgres } from '../../kit/password-postgres.ts';
+import type { Postgres } from '../../kit/postgres.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { systemPart } from '../../kit/system-parts.ts';
+import { ZooKeeperServer } from '../../kit/zookeeper.ts';
 import {
   type ComposeFile,
   type ComposeService,
@@ -21,7 +21,7 @@ import {
   secondsOf,
   withAccess,
   withMetrics,
-} from './deploy-files.js';
+} from './deploy-files.ts';
 
 /** A password that would break an address that contains it. */
 const password = 'p@ss:w/rd?#%';

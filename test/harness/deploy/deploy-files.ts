@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DockerfileParser } from 'dockerfile-ast';
 import { parse, parseAllDocuments } from 'yaml';
-import { packageRoot } from '../../../shared/package-root.js';
+import { packageRoot } from '../../../shared/package-root.ts';
 
 /** The fields of a service in compose.yaml that tests read. */
 export interface ComposeService {

@@ -1,6 +1,6 @@
 import { chmodSync, existsSync, mkdtempSync, symlinkSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { npmEnv } from './outside-project.js';
+import { npmEnv } from './outside-project.ts';
 
 /** The standard utilities of a shell that git and the scripts in the tests use. */
 const utilities =

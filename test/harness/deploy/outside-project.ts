@@ -2,8 +2,8 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
-import { packageRoot } from '../../../shared/package-root.js';
-import { ServiceProcess } from '../../kit/service-process.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
 
 /** A first application: a runner, and a client that submits a job and prints the result. */
 const runner = `async ({ job }) => 'hi ' + job.text()`;

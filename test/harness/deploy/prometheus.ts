@@ -1,10 +1,10 @@
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { eventually } from '../../kit/eventually.js';
-import { OwnServer, serverFolder } from '../../kit/own-server.js';
-import { lastingPort } from '../../kit/ports.js';
-import { systemPart } from '../../kit/system-parts.js';
+import { eventually } from '../../kit/eventually.ts';
+import { OwnServer, serverFolder } from '../../kit/own-server.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { systemPart } from '../../kit/system-parts.ts';
 
 /** A series in the result of a query. */
 export interface Sample {

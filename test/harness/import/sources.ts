@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { packageRoot } from '../../../shared/package-root.js';
+import { packageRoot } from '../../../shared/package-root.ts';
 
 /** Returns the path of a sample file. */
 export const sourcePath = (name: string): string => join(packageRoot, 'test/harness/import/sources', name);

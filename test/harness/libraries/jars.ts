@@ -6,9 +6,9 @@ import { homedir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import Database from 'better-sqlite3';
-import { packageRoot } from '../../../shared/package-root.js';
-import { systemClock } from '../../../shared/time/clock.js';
-import { systemPart } from '../../kit/system-parts.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
+import { systemPart } from '../../kit/system-parts.ts';
 
 export type JavaModule = 'core' | 'spring-boot-starter';
 

@@ -1,6 +1,6 @@
 import { onTestFinished } from 'vitest';
-import { lastingPort } from '../../kit/ports.js';
-import { ServiceProcess } from '../../kit/service-process.js';
+import { lastingPort } from '../../kit/ports.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
 
 /** Starts a gateway without a tracker, which keeps all jobs in its FailStore, and a console for it. */
 export async function lonelyGateway(folder: string): Promise<{ grpc: string; json: string; kill(): Promise<void> }> {

@@ -1,8 +1,8 @@
 // What the tests of the libraries share for jobs that are submitted in a transaction.
 import { onTestFinished } from 'vitest';
-import { checkJob } from '../../../shared/job/check-job.js';
-import { lts } from '../../kit/lts.js';
-import { ServiceProcess } from '../../kit/service-process.js';
+import { checkJob } from '../../../shared/job/check-job.ts';
+import { lts } from '../../kit/lts.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
 
 /** Returns the SQL that the command prints for a migration. */
 export async function outboxSchema(dialect: string): Promise<string> {

@@ -2,10 +2,10 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { packageRoot } from '../../../shared/package-root.js';
-import { eventually } from '../../kit/eventually.js';
-import { systemPart } from '../../kit/system-parts.js';
-import { blocksOf } from '../../rules/blocks.js';
+import { packageRoot } from '../../../shared/package-root.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { systemPart } from '../../kit/system-parts.ts';
+import { blocksOf } from '../../rules/blocks.ts';
 
 export const pythonFolder = join(packageRoot, 'clients/python');
 

@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import pg from 'pg';
 import { onTestFinished } from 'vitest';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { lastingPort } from '../../kit/ports.js';
-import { startPostgres } from '../../kit/postgres.js';
-import { ServiceProcess } from '../../kit/service-process.js';
-import { outboxSchema, startRelay } from './outbox.js';
-import type { Program } from './programs.js';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import { startPostgres } from '../../kit/postgres.ts';
+import { ServiceProcess } from '../../kit/service-process.ts';
+import { outboxSchema, startRelay } from './outbox.ts';
+import type { Program } from './programs.ts';
 
 /** The addresses and the revision of one replica of a guide's service. */
 export type Replica = Record<'grpc' | 'json' | 'database' | 'listen' | 'revision', string>;

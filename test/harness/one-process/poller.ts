@@ -1,9 +1,9 @@
 import { Client, type ServiceError, status } from '@grpc/grpc-js';
 import { onTestFinished } from 'vitest';
-import { openClient } from '../../../shared/grpc/channel.js';
-import type { ResponseOf } from '../../../shared/grpc/methods.js';
-import { answerOf, startCall } from '../../../shared/grpc/unary-call.js';
-import { systemClock } from '../../../shared/time/clock.js';
+import { openClient } from '../../../shared/grpc/channel.ts';
+import type { ResponseOf } from '../../../shared/grpc/methods.ts';
+import { answerOf, startCall } from '../../../shared/grpc/unary-call.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
 
 /** A task as the console's JSON has it. */
 export interface JsonTask {

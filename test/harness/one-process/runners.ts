@@ -5,8 +5,8 @@ import {
   type RunnerContext,
   type Runners,
   stream,
-} from '../../../services/task-tracker/index.js';
-import type { Report } from './witness.js';
+} from '../../../services/task-tracker/index.ts';
+import type { Report } from './witness.ts';
 
 /** Work goes on for this long after it was asked to stop, as code does that is slow to notice. */
 const lingerMs = 300;

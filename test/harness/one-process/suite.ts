@@ -1,16 +1,16 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type Instance, JobClient, type JobResult, type NewJob } from '../../../services/job-client/index.js';
-import { type RunningStandalone, startStandalone } from '../../../services/standalone/app.js';
-import { standaloneSettings } from '../../../services/standalone/config.js';
-import { TaskTracker, type TaskTrackerOptions } from '../../../services/task-tracker/index.js';
-import { loadSettings } from '../../../shared/config/load-settings.js';
-import { silentLogger } from '../../../shared/log/logger.js';
-import { eventually } from '../../kit/eventually.js';
-import { lts } from '../../kit/lts.js';
-import { type Postgres, startPostgres } from '../../kit/postgres.js';
-import { Witness } from './witness.js';
+import { type Instance, JobClient, type JobResult, type NewJob } from '../../../services/job-client/index.ts';
+import { type RunningStandalone, startStandalone } from '../../../services/standalone/app.ts';
+import { standaloneSettings } from '../../../services/standalone/config.ts';
+import { TaskTracker, type TaskTrackerOptions } from '../../../services/task-tracker/index.ts';
+import { loadSettings } from '../../../shared/config/load-settings.ts';
+import { silentLogger } from '../../../shared/log/logger.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lts } from '../../kit/lts.ts';
+import { type Postgres, startPostgres } from '../../kit/postgres.ts';
+import { Witness } from './witness.ts';
 
 /** The group of the jobs, with the workers w1 and w2, and that of steps elsewhere. */
 export const group = 'near';

@@ -3,9 +3,9 @@ import { createServer as createWebServer, type IncomingMessage, type ServerRespo
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { type sendUnaryData, type ServerUnaryCall, status } from '@grpc/grpc-js';
-import { contract } from '../../../shared/grpc/contract.js';
-import { createServer, listen } from '../../../shared/grpc/listen.js';
-import { addReflection } from '../../../shared/grpc/reflection.js';
+import { contract } from '../../../shared/grpc/contract.ts';
+import { createServer, listen } from '../../../shared/grpc/listen.ts';
+import { addReflection } from '../../../shared/grpc/reflection.ts';
 
 /** One unit of work, as the code that does it reports itself. */
 export interface Report {

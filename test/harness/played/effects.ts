@@ -1,9 +1,9 @@
 import { onTestFinished } from 'vitest';
-import { startMembers } from '../../../services/embedded/members.js';
-import type { TestScheduler } from '../../../services/embedded/testing.js';
-import type { Runner, Runners } from '../../../services/task-tracker/index.js';
-import { Started } from '../../../shared/started.js';
-import { played } from '../../kit/played.js';
+import { startMembers } from '../../../services/embedded/members.ts';
+import type { TestScheduler } from '../../../services/embedded/testing.ts';
+import type { Runner, Runners } from '../../../services/task-tracker/index.ts';
+import { Started } from '../../../shared/started.ts';
+import { played } from '../../kit/played.ts';
 
 /** A test scheduler whose runners record what they do. */
 export interface RestartableScene {

@@ -1,11 +1,11 @@
 import { onTestFinished } from 'vitest';
-import type { JobInput } from '../../../services/job-client/index.js';
-import type { Allocate, RunnerContext, TaskTrackerOptions } from '../../../services/task-tracker/index.js';
+import type { JobInput } from '../../../services/job-client/index.ts';
+import type { Allocate, RunnerContext, TaskTrackerOptions } from '../../../services/task-tracker/index.ts';
 import { Client } from '@grpc/grpc-js';
-import { openClient } from '../../../shared/grpc/channel.js';
-import type { UnaryName } from '../../../shared/grpc/methods.js';
-import { answerOf, startCall } from '../../../shared/grpc/unary-call.js';
-import { type PlayedWorker, Stage } from './stage.js';
+import { openClient } from '../../../shared/grpc/channel.ts';
+import type { UnaryName } from '../../../shared/grpc/methods.ts';
+import { answerOf, startCall } from '../../../shared/grpc/unary-call.ts';
+import { type PlayedWorker, Stage } from './stage.ts';
 
 /** Workers of the group `g` that record where each job runs. */
 export class Fleet {

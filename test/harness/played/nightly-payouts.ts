@@ -1,13 +1,13 @@
 /** A nightly schedule that pays 0 and 1, its follower `mail`, and the repairs of an operator. */
 import { Client } from '@grpc/grpc-js';
-import type { JobInput } from '../../../services/job-client/index.js';
-import { durable } from '../../../services/task-tracker/index.js';
-import { openClient } from '../../../shared/grpc/channel.js';
-import type { ResponseOf } from '../../../shared/grpc/methods.js';
-import { answerOf, startCall } from '../../../shared/grpc/unary-call.js';
-import { Payouts, type RunnersOf, task } from './payouts.js';
-import { minuteMs } from './stage.js';
-import { dayMs, timeOf } from './office.js';
+import type { JobInput } from '../../../services/job-client/index.ts';
+import { durable } from '../../../services/task-tracker/index.ts';
+import { openClient } from '../../../shared/grpc/channel.ts';
+import type { ResponseOf } from '../../../shared/grpc/methods.ts';
+import { answerOf, startCall } from '../../../shared/grpc/unary-call.ts';
+import { Payouts, type RunnersOf, task } from './payouts.ts';
+import { minuteMs } from './stage.ts';
+import { dayMs, timeOf } from './office.ts';
 
 export type Job = Partial<JobInput>;
 type Backfilled = ResponseOf<'ScheduleService/BackfillSchedule'>;

@@ -1,15 +1,15 @@
 import { Client } from '@grpc/grpc-js';
 import { vi } from 'vitest';
-import { LastRuns } from '../../../services/job-tracker/features/schedules/upkeep/last-runs.js';
-import { retentionRoundMs } from '../../../services/job-tracker/core/recover/retention.js';
-import { fromGrpcError } from '../../../shared/errors/grpc-status.js';
-import { openClient } from '../../../shared/grpc/channel.js';
-import type { CalendarRule } from '../../../shared/grpc/generated/lts/v1/CalendarRule.js';
-import type { RequestOf, ResponseOf, UnaryName } from '../../../shared/grpc/methods.js';
-import { answerOf, startCall } from '../../../shared/grpc/unary-call.js';
-import { checkJobFields } from '../../../shared/job/check-job.js';
-import type { NewJob } from '../../../shared/job/new-job.js';
-import { Stage } from './stage.js';
+import { LastRuns } from '../../../services/job-tracker/features/schedules/upkeep/last-runs.ts';
+import { retentionRoundMs } from '../../../services/job-tracker/core/recover/retention.ts';
+import { fromGrpcError } from '../../../shared/errors/grpc-status.ts';
+import { openClient } from '../../../shared/grpc/channel.ts';
+import type { CalendarRule } from '../../../shared/grpc/generated/lts/v1/CalendarRule.ts';
+import type { RequestOf, ResponseOf, UnaryName } from '../../../shared/grpc/methods.ts';
+import { answerOf, startCall } from '../../../shared/grpc/unary-call.ts';
+import { checkJobFields } from '../../../shared/job/check-job.ts';
+import type { NewJob } from '../../../shared/job/new-job.ts';
+import { Stage } from './stage.ts';
 
 export const dayMs = 86_400_000;
 export type Fields = Partial<NewJob>;

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { Client } from '@grpc/grpc-js';
 import { onTestFinished } from 'vitest';
-import type { JobInput, JobRetry } from '../../../services/job-client/index.js';
-import { DoNotRetry, type Runner, type RunnerWithOptions } from '../../../services/task-tracker/index.js';
-import { adviceFor } from '../../../shared/errors/force-advice.js';
-import type { LtsError } from '../../../shared/errors/lts-error.js';
-import { openClient } from '../../../shared/grpc/channel.js';
-import { methodNamed } from '../../../shared/grpc/contract.js';
-import { newId } from '../../../shared/ids.js';
-import { minuteMs, type PlayedWorker, Stage } from './stage.js';
+import type { JobInput, JobRetry } from '../../../services/job-client/index.ts';
+import { DoNotRetry, type Runner, type RunnerWithOptions } from '../../../services/task-tracker/index.ts';
+import { adviceFor } from '../../../shared/errors/force-advice.ts';
+import type { LtsError } from '../../../shared/errors/lts-error.ts';
+import { openClient } from '../../../shared/grpc/channel.ts';
+import { methodNamed } from '../../../shared/grpc/contract.ts';
+import { newId } from '../../../shared/ids.ts';
+import { minuteMs, type PlayedWorker, Stage } from './stage.ts';
 
 /** Pays to a name. A broken one fails without an effect, and a slow one takes ten minutes after its effect. */
 export type Pay = (name: string) => Promise<void>;

@@ -1,8 +1,8 @@
 import { onTestFinished } from 'vitest';
-import type { TestScheduler } from '../../../services/embedded/testing.js';
-import type { JobInput } from '../../../services/job-client/index.js';
-import { type Runner, type Runners, TaskTracker } from '../../../services/task-tracker/index.js';
-import { played } from '../../kit/played.js';
+import type { TestScheduler } from '../../../services/embedded/testing.ts';
+import type { JobInput } from '../../../services/job-client/index.ts';
+import { type Runner, type Runners, TaskTracker } from '../../../services/task-tracker/index.ts';
+import { played } from '../../kit/played.ts';
 
 export type Flow = NonNullable<JobInput['workflow']>;
 type FlowStep = Flow['steps'][number];

@@ -2,21 +2,21 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client, status } from '@grpc/grpc-js';
-import { JobClient } from '../../../services/job-client/index.js';
-import { TaskTracker, type TaskTrackerOptions } from '../../../services/task-tracker/index.js';
+import { JobClient } from '../../../services/job-client/index.ts';
+import { TaskTracker, type TaskTrackerOptions } from '../../../services/task-tracker/index.ts';
 // A worker loads this at its first call. The played time would not wait for that read from the disk.
-import '../../../services/task-tracker/parts/save-frames.js';
-import { openClient } from '../../../shared/grpc/channel.js';
-import { methodNamed } from '../../../shared/grpc/contract.js';
-import type { WorkResponse__Output } from '../../../shared/grpc/generated/lts/v1/WorkResponse.js';
-import { InProcessServer } from '../../../shared/grpc/in-process-server.js';
-import { type InProcessPeer, inProcessPeers } from '../../../shared/grpc/in-process.js';
-import { newId } from '../../../shared/ids.js';
-import { silentLogger as log } from '../../../shared/log/logger.js';
-import { TestClock } from '../../../shared/time/test-clock.js';
-import { eventually } from '../../kit/eventually.js';
-import { type PlayedTracker, type Site, startPlayedTracker } from './played-tracker.js';
-import { EarlyErasure } from '../../../services/job-tracker/features/erasure/early-erasure.js';
+import '../../../services/task-tracker/parts/save-frames.ts';
+import { openClient } from '../../../shared/grpc/channel.ts';
+import { methodNamed } from '../../../shared/grpc/contract.ts';
+import type { WorkResponse__Output } from '../../../shared/grpc/generated/lts/v1/WorkResponse.ts';
+import { InProcessServer } from '../../../shared/grpc/in-process-server.ts';
+import { type InProcessPeer, inProcessPeers } from '../../../shared/grpc/in-process.ts';
+import { newId } from '../../../shared/ids.ts';
+import { silentLogger as log } from '../../../shared/log/logger.ts';
+import { TestClock } from '../../../shared/time/test-clock.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { type PlayedTracker, type Site, startPlayedTracker } from './played-tracker.ts';
+import { EarlyErasure } from '../../../services/job-tracker/features/erasure/early-erasure.ts';
 
 export const minuteMs = 60_000;
 /** The time at which each stage begins: a second before a year does. */

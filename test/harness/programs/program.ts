@@ -1,8 +1,8 @@
-import type { JobClient, JobInput } from '../../../services/job-client/index.js';
-import type * as WorkerLibrary from '../../../services/task-tracker/index.js';
-import type * as TypeLibrary from '../../../services/task-tracker/job-type.js';
-import type { Records } from './records.js';
-import { importFrom } from './site.js';
+import type { JobClient, JobInput } from '../../../services/job-client/index.ts';
+import type * as WorkerLibrary from '../../../services/task-tracker/index.ts';
+import type * as TypeLibrary from '../../../services/task-tracker/job-type.ts';
+import type { Records } from './records.ts';
+import { importFrom } from './site.ts';
 
 /** The exports of the release under test. */
 export type Library = typeof WorkerLibrary & typeof TypeLibrary;

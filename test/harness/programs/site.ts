@@ -2,13 +2,13 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import type * as ClientLibrary from '../../../services/job-client/index.js';
-import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.js';
-import { eventually } from '../../kit/eventually.js';
-import { lastingPort } from '../../kit/ports.js';
-import type { ServiceProcess } from '../../kit/service-process.js';
-import { Release } from '../../upgrade/release.js';
-import { Records } from './records.js';
+import type * as ClientLibrary from '../../../services/job-client/index.ts';
+import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { lastingPort } from '../../kit/ports.ts';
+import type { ServiceProcess } from '../../kit/service-process.ts';
+import { Release } from '../../upgrade/release.ts';
+import { Records } from './records.ts';
 
 /** Imports a module of `services/` from a built release. */
 export function importFrom<Module>(root: string, path: string): Promise<Module> {

@@ -6,9 +6,9 @@ import {
   type MethodDefinition,
   type ServiceError,
 } from '@grpc/grpc-js';
-import { contract } from '../../../shared/grpc/contract.js';
-import { clientOptions } from '../../../shared/grpc/options.js';
-import { systemClock } from '../../../shared/time/clock.js';
+import { contract } from '../../../shared/grpc/contract.ts';
+import { clientOptions } from '../../../shared/grpc/options.ts';
+import { systemClock } from '../../../shared/time/clock.ts';
 
 type AnyMethod = MethodDefinition<object, object>;
 

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { onTestFinished } from 'vitest';
-import { systemPart } from '../../kit/system-parts.js';
+import { systemPart } from '../../kit/system-parts.ts';
 
 /** One call with the real grpcurl. It ends with its test at the latest. */
 export class GrpcurlCall {

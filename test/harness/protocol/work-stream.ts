@@ -1,10 +1,10 @@
 import type { ClientDuplexStream, ServiceError, StatusObject } from '@grpc/grpc-js';
-import type { Task__Output } from '../../../shared/grpc/generated/lts/v1/Task.js';
-import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequest.js';
-import type { WorkResponse__Output } from '../../../shared/grpc/generated/lts/v1/WorkResponse.js';
-import { newId } from '../../../shared/ids.js';
-import { eventually } from '../../kit/eventually.js';
-import { type Caller, toldOf } from './caller.js';
+import type { Task__Output } from '../../../shared/grpc/generated/lts/v1/Task.ts';
+import type { WorkRequest } from '../../../shared/grpc/generated/lts/v1/WorkRequest.ts';
+import type { WorkResponse__Output } from '../../../shared/grpc/generated/lts/v1/WorkResponse.ts';
+import { newId } from '../../../shared/ids.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { type Caller, toldOf } from './caller.ts';
 
 type Kind = NonNullable<WorkResponse__Output['frame']>;
 

@@ -1,16 +1,16 @@
 import { randomFillSync } from 'node:crypto';
-import { explainInstance } from '../../../services/job-tracker/operations/status/explain/explain-instance.js';
-import type { WaitCause } from '../../../shared/grpc/generated/lts/v1/WaitCause.js';
-import type { Schedule } from '../../../shared/grpc/generated/lts/v1/Schedule.js';
-import { idGenerator } from '../../../shared/ids.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import type { Fire, FireRun, ScheduleRow } from '../../../services/job-tracker/store/schedule-store.js';
-import type { InstanceRow } from '../../../services/job-tracker/store/status-store.js';
-import { runKey } from '../../../services/job-tracker/store/task-key.js';
-import { toPastSchedule, toSchedule } from '../../../services/job-tracker/features/schedules/lists/schedule-views.js';
-import type { ShownSchedule } from '../../../services/job-tracker/features/schedules/edits/schedule-control.js';
-import { eventually } from '../../kit/eventually.js';
-import { type FakeWorker, RepairFixture } from './repair-fixture.js';
+import { explainInstance } from '../../../services/job-tracker/operations/status/explain/explain-instance.ts';
+import type { WaitCause } from '../../../shared/grpc/generated/lts/v1/WaitCause.ts';
+import type { Schedule } from '../../../shared/grpc/generated/lts/v1/Schedule.ts';
+import { idGenerator } from '../../../shared/ids.ts';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import type { Fire, FireRun, ScheduleRow } from '../../../services/job-tracker/store/schedule-store.ts';
+import type { InstanceRow } from '../../../services/job-tracker/store/status-store.ts';
+import { runKey } from '../../../services/job-tracker/store/task-key.ts';
+import { toPastSchedule, toSchedule } from '../../../services/job-tracker/features/schedules/lists/schedule-views.ts';
+import type { ShownSchedule } from '../../../services/job-tracker/features/schedules/edits/schedule-control.ts';
+import { eventually } from '../../kit/eventually.ts';
+import { type FakeWorker, RepairFixture } from './repair-fixture.ts';
 
 export const minuteMs = 60_000;
 

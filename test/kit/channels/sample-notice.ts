@@ -1,5 +1,5 @@
-import type { Notice, NoticeItem } from '../../../services/job-tracker/operations/alerts/channels/notice.js';
-import type { Channel__Output } from '../../../shared/grpc/generated/lts/v1/Channel.js';
+import type { Notice, NoticeItem } from '../../../services/job-tracker/operations/alerts/channels/notice.ts';
+import type { Channel__Output } from '../../../shared/grpc/generated/lts/v1/Channel.ts';
 
 export const sampleItem = (fields: Partial<NoticeItem> = {}): NoticeItem => ({
   key: '0123456789abcdef',

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SMTPServer } from 'smtp-server';
-import { issueCertificate } from '../issue-certificate.js';
+import { issueCertificate } from '../issue-certificate.ts';
 
 /** A mail as the server has got it. */
 export interface ReceivedMail {

@@ -1,19 +1,19 @@
-import { Route } from '../../../services/job-tracker/operations/alerts/routing.js';
+import { Route } from '../../../services/job-tracker/operations/alerts/routing.ts';
 import {
   type Channel,
   type ChannelState,
   newState,
   Sender,
-} from '../../../services/job-tracker/operations/alerts/tell-channel.js';
-import { noticeSender } from '../../../services/job-tracker/operations/alerts/channels/send-notice.js';
-import type { ShownProblem } from '../../../services/job-tracker/operations/problems/overview.js';
-import { continued, type Finding, type Problem } from '../../../services/job-tracker/operations/problems/problem.js';
-import type { Rule } from '../../../services/job-tracker/operations/problems/rules.js';
-import { GroupSet } from '../../../shared/access/group-set.js';
-import type { Channel__Output } from '../../../shared/grpc/generated/lts/v1/Channel.js';
-import { newId } from '../../../shared/ids.js';
-import { silentLogger as log } from '../../../shared/log/logger.js';
-import { VirtualClock } from '../virtual-clock.js';
+} from '../../../services/job-tracker/operations/alerts/tell-channel.ts';
+import { noticeSender } from '../../../services/job-tracker/operations/alerts/channels/send-notice.ts';
+import type { ShownProblem } from '../../../services/job-tracker/operations/problems/overview.ts';
+import { continued, type Finding, type Problem } from '../../../services/job-tracker/operations/problems/problem.ts';
+import type { Rule } from '../../../services/job-tracker/operations/problems/rules.ts';
+import { GroupSet } from '../../../shared/access/group-set.ts';
+import type { Channel__Output } from '../../../shared/grpc/generated/lts/v1/Channel.ts';
+import { newId } from '../../../shared/ids.ts';
+import { silentLogger as log } from '../../../shared/log/logger.ts';
+import { VirtualClock } from '../virtual-clock.ts';
 
 /** The sender of a tracker with one real channel, in played time. */
 export class ToldChannel {

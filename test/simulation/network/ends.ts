@@ -5,7 +5,7 @@ import {
   ServerEnd as PlainServerEnd,
   type ToClient,
   type ToServer,
-} from '../../../shared/grpc/server-end.js';
+} from '../../../shared/grpc/server-end.ts';
 
 /** The sending half of one side. */
 export interface Sender<T> {

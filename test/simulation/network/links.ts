@@ -1,4 +1,4 @@
-import type { Random } from '../random.js';
+import type { Random } from '../random.ts';
 
 /** Knows which hosts can reach each other, in each direction. */
 export class Links {

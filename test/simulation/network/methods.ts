@@ -1,6 +1,6 @@
-import { contract, methodNamed, rawContract } from '../../../shared/grpc/contract.js';
-import type { UnaryName } from '../../../shared/grpc/methods.js';
-import type { Method } from '../../../shared/grpc/server-end.js';
+import { contract, methodNamed, rawContract } from '../../../shared/grpc/contract.ts';
+import type { UnaryName } from '../../../shared/grpc/methods.ts';
+import type { Method } from '../../../shared/grpc/server-end.ts';
 
 /** The methods that the simulated processes call. Their messages are encoded as on the wire. */
 export const methods = {

@@ -1,9 +1,9 @@
 import { Metadata, type StatusObject } from '@grpc/grpc-js';
-import type { Process, Scheduler } from '../scheduler.js';
-import type { Method, ToClient, ToServer } from '../../../shared/grpc/server-end.js';
-import { ClientEnd, type Sender, ServerEnd } from './ends.js';
-import { Links } from './links.js';
-import { Pipe } from './pipe.js';
+import type { Process, Scheduler } from '../scheduler.ts';
+import type { Method, ToClient, ToServer } from '../../../shared/grpc/server-end.ts';
+import { ClientEnd, type Sender, ServerEnd } from './ends.ts';
+import { Links } from './links.ts';
+import { Pipe } from './pipe.ts';
 
 /** Serves calls of one method. */
 export type Serve = { duplex: (call: never) => void } | { unary: (call: never, callback: never) => void };

@@ -1,5 +1,5 @@
-import { type Process, Queue, type Scheduler } from '../scheduler.js';
-import type { Links } from './links.js';
+import { type Process, Queue, type Scheduler } from '../scheduler.ts';
+import type { Links } from './links.ts';
 
 /**
  * One direction of a connection. Items arrive in their order, or never. While the link is blocked they wait here, as in

@@ -1,12 +1,12 @@
-import { journalPrefix } from '../../../shared/workflow/journal.js';
+import { journalPrefix } from '../../../shared/workflow/journal.ts';
 import { isDeepStrictEqual } from 'node:util';
-import type { FinalState } from '../../../services/job-tracker/store/instance-state.js';
-import type { EndedQueued, NewlyReady } from '../../../services/job-tracker/store/queue-rows.js';
-import { isManual, isRunKey } from '../../../services/job-tracker/store/task-key.js';
-import { heldByKeyUntil, leavesHold } from '../../../services/job-tracker/store/key-store.js';
-import type { Placement, QueuedPlacement } from '../../../services/job-tracker/store/transitions.js';
-import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import { newlyReady, type Row, type Tables, taskKey } from './rows.js';
+import type { FinalState } from '../../../services/job-tracker/store/instance-state.ts';
+import type { EndedQueued, NewlyReady } from '../../../services/job-tracker/store/queue-rows.ts';
+import { isManual, isRunKey } from '../../../services/job-tracker/store/task-key.ts';
+import { heldByKeyUntil, leavesHold } from '../../../services/job-tracker/store/key-store.ts';
+import type { Placement, QueuedPlacement } from '../../../services/job-tracker/store/transitions.ts';
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
+import { newlyReady, type Row, type Tables, taskKey } from './rows.ts';
 
 /*
  * The effects of transitions on rows.

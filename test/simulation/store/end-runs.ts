@@ -4,10 +4,10 @@ import type {
   EndRuns,
   EndRunsOutcome,
   LeftRuns,
-} from '../../../services/job-tracker/store/schedule-store.js';
-import { isManual, isRunKey } from '../../../services/job-tracker/store/task-key.js';
-import { advance, cancelIdle, runs } from './changes.js';
-import { type Row, type Tables, taskKey } from './rows.js';
+} from '../../../services/job-tracker/store/schedule-store.ts';
+import { isManual, isRunKey } from '../../../services/job-tracker/store/task-key.ts';
+import { advance, cancelIdle, runs } from './changes.ts';
+import { type Row, type Tables, taskKey } from './rows.ts';
 
 /** The task whose runs must end, and the reason. */
 export interface Stop extends LeftRuns, Bounded {

@@ -1,7 +1,7 @@
-import { erasedColumns } from '../../../services/job-tracker/store/common/erased-columns.js';
-import { policyOf, policyText } from '../../../services/job-tracker/store/common/policy-text.js';
-import { isManual, isPartKey } from '../../../services/job-tracker/store/task-key.js';
-import { type Row, type Tables, taskKey } from './rows.js';
+import { erasedColumns } from '../../../services/job-tracker/store/common/erased-columns.ts';
+import { policyOf, policyText } from '../../../services/job-tracker/store/common/policy-text.ts';
+import { isManual, isPartKey } from '../../../services/job-tracker/store/task-key.ts';
+import { type Row, type Tables, taskKey } from './rows.ts';
 
 export function erase(tables: Tables, id: string): void {
   const row = tables.byId.get(id);

@@ -1,7 +1,7 @@
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { CommitFailed } from '../../../services/job-tracker/store/commit-failed.js';
-import { type Process, Queue, type Scheduler } from '../scheduler.js';
-import type { StatementLane } from './memory-store.js';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { CommitFailed } from '../../../services/job-tracker/store/commit-failed.ts';
+import { type Process, Queue, type Scheduler } from '../scheduler.ts';
+import type { StatementLane } from './memory-store.ts';
 
 type Result = { value: unknown } | { error: Error };
 

@@ -10,8 +10,8 @@ import {
   placesForAdmits,
   rankInKey,
   stepKeyFacts,
-} from '../../../services/job-tracker/store/common/key-turn.js';
-import type { keyPhases } from '../../../services/job-tracker/store/common/key-limit-columns.js';
+} from '../../../services/job-tracker/store/common/key-turn.ts';
+import type { keyPhases } from '../../../services/job-tracker/store/common/key-limit-columns.ts';
 import {
   allKeys,
   type FreeKey,
@@ -29,13 +29,13 @@ import {
   maxWokenKeys,
   type Rest,
   stepKeyOf,
-} from '../../../services/job-tracker/store/key-store.js';
-import { compareReady } from '../../../services/job-tracker/store/ready-key.js';
-import { heldUntil } from '../../../services/job-tracker/store/schedule-store.js';
-import { partsTask, storedFormOf } from '../../../services/job-tracker/store/task-key.js';
-import type { Promote, PromoteOutcome, QueuedPlacement } from '../../../services/job-tracker/store/transitions.js';
-import { keepsPlace, noteKey, placementOf } from './changes.js';
-import { newlyReady, type Row, type StoredKey, type Tables, taskKey } from './rows.js';
+} from '../../../services/job-tracker/store/key-store.ts';
+import { compareReady } from '../../../services/job-tracker/store/ready-key.ts';
+import { heldUntil } from '../../../services/job-tracker/store/schedule-store.ts';
+import { partsTask, storedFormOf } from '../../../services/job-tracker/store/task-key.ts';
+import type { Promote, PromoteOutcome, QueuedPlacement } from '../../../services/job-tracker/store/transitions.ts';
+import { keepsPlace, noteKey, placementOf } from './changes.ts';
+import { newlyReady, type Row, type StoredKey, type Tables, taskKey } from './rows.ts';
 
 /*
  * Limits per key.

@@ -1,5 +1,5 @@
-import type { StoredLogRow } from '../../../services/job-tracker/store/log-and-feedback-rows.js';
-import { gapText } from '../../../shared/log/run-log-limit.js';
+import type { StoredLogRow } from '../../../services/job-tracker/store/log-and-feedback-rows.ts';
+import { gapText } from '../../../shared/log/run-log-limit.ts';
 
 /** Returns a log in which one mark replaces the oldest lines of an attempt's tail. */
 export function withGap(rows: readonly StoredLogRow[], attempt: number, through: number): StoredLogRow[] {

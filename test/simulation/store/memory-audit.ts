@@ -1,6 +1,6 @@
-import type { AuditFilter, AuditRow } from '../../../services/job-tracker/store/audit-store.js';
-import { isChosen } from '../../../services/job-tracker/store/group-choice.js';
-import type { Revocation } from '../../../shared/access/tokens/revocations.js';
+import type { AuditFilter, AuditRow } from '../../../services/job-tracker/store/audit-store.ts';
+import { isChosen } from '../../../services/job-tracker/store/group-choice.ts';
+import type { Revocation } from '../../../shared/access/tokens/revocations.ts';
 
 /** Records of changes and revoked tokens, in memory. */
 export class MemoryAudit {

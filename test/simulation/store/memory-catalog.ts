@@ -1,5 +1,5 @@
-import type { CatalogRow } from '../../../services/job-tracker/store/catalog/catalog-store.js';
-import type { HeldEpoch } from '../../../services/job-tracker/store/queue-store.js';
+import type { CatalogRow } from '../../../services/job-tracker/store/catalog/catalog-store.ts';
+import type { HeldEpoch } from '../../../services/job-tracker/store/queue-store.ts';
 
 /** The catalog, in memory. */
 export class MemoryCatalog {

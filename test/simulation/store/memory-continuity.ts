@@ -1,7 +1,7 @@
-import { CommitFailed } from '../../../services/job-tracker/store/commit-failed.js';
-import type { CatalogRow } from '../../../services/job-tracker/store/catalog/catalog-store.js';
-import type { Continuity, Discontinuity } from '../../../services/job-tracker/store/rewinds.js';
-import type { MemoryDatabase } from './memory-database.js';
+import { CommitFailed } from '../../../services/job-tracker/store/commit-failed.ts';
+import type { CatalogRow } from '../../../services/job-tracker/store/catalog/catalog-store.ts';
+import type { Continuity, Discontinuity } from '../../../services/job-tracker/store/rewinds.ts';
+import type { MemoryDatabase } from './memory-database.ts';
 
 type Run = <T>(name: string, statement: (db: MemoryDatabase) => T) => Promise<T>;
 

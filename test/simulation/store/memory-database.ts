@@ -1,9 +1,9 @@
-import { withGap } from './log-gap.js';
-import { runPhaseOf } from '../../../services/job-tracker/store/common/run-phase.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { runNamedIn } from '../../../shared/workflow/step-elsewhere.js';
-import { isChosen } from '../../../services/job-tracker/store/group-choice.js';
-import { CommitFailed } from '../../../services/job-tracker/store/commit-failed.js';
+import { withGap } from './log-gap.ts';
+import { runPhaseOf } from '../../../services/job-tracker/store/common/run-phase.ts';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { runNamedIn } from '../../../shared/workflow/step-elsewhere.ts';
+import { isChosen } from '../../../services/job-tracker/store/group-choice.ts';
+import { CommitFailed } from '../../../services/job-tracker/store/commit-failed.ts';
 import type {
   ExecutingRow,
   GroupCounts,
@@ -11,31 +11,31 @@ import type {
   ReadyDemands,
   ReadyKey,
   ReadyRow,
-} from '../../../services/job-tracker/store/queue-rows.js';
+} from '../../../services/job-tracker/store/queue-rows.ts';
 import type {
   FeedbackRow,
   FeedbackSettlement,
   LogRow,
-} from '../../../services/job-tracker/store/log-and-feedback-rows.js';
+} from '../../../services/job-tracker/store/log-and-feedback-rows.ts';
 import type {
   CommitBatch,
   HeldEpoch,
   LoadedPartition,
   OwnerIdentity,
-} from '../../../services/job-tracker/store/queue-store.js';
+} from '../../../services/job-tracker/store/queue-store.ts';
 import {
   type GuardedRun,
   type PastSchedule,
   type ScheduleKey,
   type ScheduleQueries,
   type ScheduleRow,
-} from '../../../services/job-tracker/store/schedule-store.js';
-import type { Outcome, Transition } from '../../../services/job-tracker/store/transitions.js';
-import { isManual, isGuarded, isRunKey, namesOf } from '../../../services/job-tracker/store/task-key.js';
-import { timeOfId } from '../../../shared/ids.js';
-import { allKeys, heldByKeyUntil } from '../../../services/job-tracker/store/key-store.js';
-import { ownLimits, storeNotedKeys } from './keys.js';
-import { runsOf } from './end-runs.js';
+} from '../../../services/job-tracker/store/schedule-store.ts';
+import type { Outcome, Transition } from '../../../services/job-tracker/store/transitions.ts';
+import { isManual, isGuarded, isRunKey, namesOf } from '../../../services/job-tracker/store/task-key.ts';
+import { timeOfId } from '../../../shared/ids.ts';
+import { allKeys, heldByKeyUntil } from '../../../services/job-tracker/store/key-store.ts';
+import { ownLimits, storeNotedKeys } from './keys.ts';
+import { runsOf } from './end-runs.ts';
 import {
   type EndedSchedule,
   isBefore,
@@ -46,16 +46,16 @@ import {
   type StoredSchedule,
   Tables,
   taskKey,
-} from './rows.js';
-import { purgeRequests } from './requests.js';
-import { applyTransition } from './transitions.js';
-import { MemoryAudit } from './memory-audit.js';
-import { MemoryStatistics } from '../../kit/memory-statistics.js';
-import { MemoryCatalog } from './memory-catalog.js';
-import { MemoryUsers } from './memory-users.js';
-import { undoAhead } from './undo-ahead.js';
-import { keepMsOf } from './erase.js';
-import { demandOf } from '../../../services/job-tracker/store/demand.js';
+} from './rows.ts';
+import { purgeRequests } from './requests.ts';
+import { applyTransition } from './transitions.ts';
+import { MemoryAudit } from './memory-audit.ts';
+import { MemoryStatistics } from '../../kit/memory-statistics.ts';
+import { MemoryCatalog } from './memory-catalog.ts';
+import { MemoryUsers } from './memory-users.ts';
+import { undoAhead } from './undo-ahead.ts';
+import { keepMsOf } from './erase.ts';
+import { demandOf } from '../../../services/job-tracker/store/demand.ts';
 
 /** Assumed size of a row. */
 const rowBytes = 500;

@@ -1,24 +1,24 @@
-import { keptStateOf, unreadOf } from './run-states.js';
-import { page as pageOfRows } from '../../../services/job-tracker/store/page.js';
-import type { JournalChunk } from '../../../shared/workflow/journal-chunks.js';
-import { chunksPerPage, type MessageRow } from '../../../services/job-tracker/store/journal-store.js';
-import { demandsPeriods } from '../../../services/job-tracker/store/placement-rule.js';
-import { type BackoffCount, beginsBackoff } from '../../../services/job-tracker/store/common/backoff.js';
-import { isChosen } from '../../../services/job-tracker/store/group-choice.js';
-import { partIds } from '../../../shared/workflow/part-id.js';
-import { decodeJob } from '../../../shared/grpc/codecs/job-codec.js';
-import type { InstanceState } from '../../../services/job-tracker/store/instance-state.js';
-import type { FeedbackRow, StoredLogRow } from '../../../services/job-tracker/store/log-and-feedback-rows.js';
-import { page } from '../../../services/job-tracker/store/page.js';
-import type { ReadyKey } from '../../../services/job-tracker/store/queue-rows.js';
-import { keyOf } from '../../../services/job-tracker/store/ready-key.js';
+import { keptStateOf, unreadOf } from './run-states.ts';
+import { page as pageOfRows } from '../../../services/job-tracker/store/page.ts';
+import type { JournalChunk } from '../../../shared/workflow/journal-chunks.ts';
+import { chunksPerPage, type MessageRow } from '../../../services/job-tracker/store/journal-store.ts';
+import { demandsPeriods } from '../../../services/job-tracker/store/placement-rule.ts';
+import { type BackoffCount, beginsBackoff } from '../../../services/job-tracker/store/common/backoff.ts';
+import { isChosen } from '../../../services/job-tracker/store/group-choice.ts';
+import { partIds } from '../../../shared/workflow/part-id.ts';
+import { decodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
+import type { InstanceState } from '../../../services/job-tracker/store/instance-state.ts';
+import type { FeedbackRow, StoredLogRow } from '../../../services/job-tracker/store/log-and-feedback-rows.ts';
+import { page } from '../../../services/job-tracker/store/page.ts';
+import type { ReadyKey } from '../../../services/job-tracker/store/queue-rows.ts';
+import { keyOf } from '../../../services/job-tracker/store/ready-key.ts';
 import type {
   PastDefinition,
   PastPeriods,
   PastSchedule,
   ScheduleKey,
   ScheduleRow,
-} from '../../../services/job-tracker/store/schedule-store.js';
+} from '../../../services/job-tracker/store/schedule-store.ts';
 import type {
   AttemptRow,
   DuplicatePage,
@@ -31,14 +31,14 @@ import type {
   LivePage,
   PartOutline,
   StatusStore,
-} from '../../../services/job-tracker/store/status-store.js';
-import { namesOf } from '../../../services/job-tracker/store/task-key.js';
-import { hasLimits, type KeyHold, type KeyRow } from '../../../services/job-tracker/store/key-store.js';
-import { dueOf } from '../../../services/job-tracker/store/waits-for.js';
-import { keyRow } from './keys.js';
-import type { MemoryDatabase } from './memory-database.js';
-import { attemptOf, isBefore, type Row, taskKey } from './rows.js';
-import { type QueuePlace, queueStart, seqAfter } from '../../../shared/grpc/pages.js';
+} from '../../../services/job-tracker/store/status-store.ts';
+import { namesOf } from '../../../services/job-tracker/store/task-key.ts';
+import { hasLimits, type KeyHold, type KeyRow } from '../../../services/job-tracker/store/key-store.ts';
+import { dueOf } from '../../../services/job-tracker/store/waits-for.ts';
+import { keyRow } from './keys.ts';
+import type { MemoryDatabase } from './memory-database.ts';
+import { attemptOf, isBefore, type Row, taskKey } from './rows.ts';
+import { type QueuePlace, queueStart, seqAfter } from '../../../shared/grpc/pages.ts';
 
 /** Number of instances that one page of a list scans. */
 const scanRows = 5_000;

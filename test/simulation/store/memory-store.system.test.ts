@@ -1,6 +1,6 @@
-import { queueStoreConformance } from '../../conformance/store/suite.js';
-import { MemoryDatabase } from './memory-database.js';
-import { MemoryStore } from './memory-store.js';
+import { queueStoreConformance } from '../../conformance/store/suite.ts';
+import { MemoryDatabase } from './memory-database.ts';
+import { MemoryStore } from './memory-store.ts';
 
 /** The simulation is only valid if its store behaves like every other adapter. */
 queueStoreConformance('memory', async () => {

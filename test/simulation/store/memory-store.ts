@@ -1,7 +1,7 @@
-import type { AuditStore } from '../../../services/job-tracker/store/audit-store.js';
-import { LtsError } from '../../../shared/errors/lts-error.js';
-import { CommitFailed } from '../../../services/job-tracker/store/commit-failed.js';
-import { forward } from '../../../services/job-tracker/store/common/facets.js';
+import type { AuditStore } from '../../../services/job-tracker/store/audit-store.ts';
+import { LtsError } from '../../../shared/errors/lts-error.ts';
+import { CommitFailed } from '../../../services/job-tracker/store/commit-failed.ts';
+import { forward } from '../../../services/job-tracker/store/common/facets.ts';
 import type {
   ExecutingRow,
   GroupCounts,
@@ -9,12 +9,12 @@ import type {
   ReadyDemands,
   ReadyKey,
   ReadyRow,
-} from '../../../services/job-tracker/store/queue-rows.js';
+} from '../../../services/job-tracker/store/queue-rows.ts';
 import type {
   FeedbackRow,
   FeedbackSettlement,
   LogRow,
-} from '../../../services/job-tracker/store/log-and-feedback-rows.js';
+} from '../../../services/job-tracker/store/log-and-feedback-rows.ts';
 import type {
   CommitBatch,
   HeldEpoch,
@@ -23,24 +23,24 @@ import type {
   QueueStore,
   StoredOwner,
   StoreIdentity,
-} from '../../../services/job-tracker/store/queue-store.js';
+} from '../../../services/job-tracker/store/queue-store.ts';
 import type {
   GuardedRun,
   PastPeriodsChange,
   ScheduleKey,
   ScheduleRow,
-} from '../../../services/job-tracker/store/schedule-store.js';
-import type { StoreHealth } from '../../../services/job-tracker/store/store-health.js';
-import type { Outcome } from '../../../services/job-tracker/store/transitions.js';
-import type { UserStore } from '../../../services/job-tracker/store/user-store.js';
-import type { StatisticsStore } from '../../../services/job-tracker/store/statistics-store.js';
-import type { StatusStore } from '../../../services/job-tracker/store/status-store.js';
-import { MemoryContinuity } from './memory-continuity.js';
-import type { MemoryDatabase } from './memory-database.js';
-import { MemoryStatus } from './memory-status.js';
-import { taskKey } from './rows.js';
-import type { Dismissal } from '../../../services/job-tracker/store/status-store.js';
-import { erase } from './erase.js';
+} from '../../../services/job-tracker/store/schedule-store.ts';
+import type { StoreHealth } from '../../../services/job-tracker/store/store-health.ts';
+import type { Outcome } from '../../../services/job-tracker/store/transitions.ts';
+import type { UserStore } from '../../../services/job-tracker/store/user-store.ts';
+import type { StatisticsStore } from '../../../services/job-tracker/store/statistics-store.ts';
+import type { StatusStore } from '../../../services/job-tracker/store/status-store.ts';
+import { MemoryContinuity } from './memory-continuity.ts';
+import type { MemoryDatabase } from './memory-database.ts';
+import { MemoryStatus } from './memory-status.ts';
+import { taskKey } from './rows.ts';
+import type { Dismissal } from '../../../services/job-tracker/store/status-store.ts';
+import { erase } from './erase.ts';
 
 /** Number of lines in one step of the background queue. */
 const stepLines = 200;

@@ -1,11 +1,11 @@
-import { forward } from '../../../services/job-tracker/store/common/facets.js';
+import { forward } from '../../../services/job-tracker/store/common/facets.ts';
 import type {
   SessionLimits,
   SessionRow,
   UsedSession,
   UserRow,
   UserStore,
-} from '../../../services/job-tracker/store/user-store.js';
+} from '../../../services/job-tracker/store/user-store.ts';
 
 type Sync<T> = { [K in keyof T]: T[K] extends (...args: infer A) => Promise<infer R> ? (...args: A) => R : never };
 

@@ -1,6 +1,6 @@
-import type { Enroll, EnrollOutcome } from '../../../services/job-tracker/store/schedule-store.js';
-import type { Admit, AdmitOutcome, Outcome } from '../../../services/job-tracker/store/transitions.js';
-import type { Tables } from './rows.js';
+import type { Enroll, EnrollOutcome } from '../../../services/job-tracker/store/schedule-store.ts';
+import type { Admit, AdmitOutcome, Outcome } from '../../../services/job-tracker/store/transitions.ts';
+import type { Tables } from './rows.ts';
 
 /** Applies a submission and records its request id, unless that is in use. */
 export function withRequest(tables: Tables, t: Admit | Enroll, apply: () => AdmitOutcome | EnrollOutcome): Outcome {

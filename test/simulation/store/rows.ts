@@ -1,29 +1,29 @@
-import { timeOfId } from '../../../shared/ids.js';
-import type { MessageRow } from '../../../services/job-tracker/store/journal-store.js';
-import type { JournalChunk } from '../../../shared/workflow/journal-chunks.js';
-import type { EndCause } from '../../../shared/job/ends/end-cause.js';
-import type { RequestRow } from '../../../services/job-tracker/store/request-store.js';
-import type { AttemptOutcome, FinalState } from '../../../services/job-tracker/store/instance-state.js';
-import type { GroupLimits } from '../../../services/job-tracker/store/group-limits.js';
-import type { KeyHold, KeyLimits } from '../../../services/job-tracker/store/key-store.js';
-import type { FeedbackRow, StoredLogRow } from '../../../services/job-tracker/store/log-and-feedback-rows.js';
+import { timeOfId } from '../../../shared/ids.ts';
+import type { MessageRow } from '../../../services/job-tracker/store/journal-store.ts';
+import type { JournalChunk } from '../../../shared/workflow/journal-chunks.ts';
+import type { EndCause } from '../../../shared/job/ends/end-cause.ts';
+import type { RequestRow } from '../../../services/job-tracker/store/request-store.ts';
+import type { AttemptOutcome, FinalState } from '../../../services/job-tracker/store/instance-state.ts';
+import type { GroupLimits } from '../../../services/job-tracker/store/group-limits.ts';
+import type { KeyHold, KeyLimits } from '../../../services/job-tracker/store/key-store.ts';
+import type { FeedbackRow, StoredLogRow } from '../../../services/job-tracker/store/log-and-feedback-rows.ts';
 import type {
   NewlyReady,
   ReadyKey,
   ReadyRow,
   RunPolicy,
   WorkerIdentity,
-} from '../../../services/job-tracker/store/queue-rows.js';
-import type { HeldEpoch, StoredOwner } from '../../../services/job-tracker/store/queue-store.js';
+} from '../../../services/job-tracker/store/queue-rows.ts';
+import type { HeldEpoch, StoredOwner } from '../../../services/job-tracker/store/queue-store.ts';
 import {
   heldUntil,
   type LeftRuns,
   type PastDefinition,
   type PastPeriods,
   type ScheduleRow,
-} from '../../../services/job-tracker/store/schedule-store.js';
-import type { AttemptRow, Dismissal } from '../../../services/job-tracker/store/status-store.js';
-import type { TaskKey } from '../../../services/job-tracker/store/task-key.js';
+} from '../../../services/job-tracker/store/schedule-store.ts';
+import type { AttemptRow, Dismissal } from '../../../services/job-tracker/store/status-store.ts';
+import type { TaskKey } from '../../../services/job-tracker/store/task-key.ts';
 
 /** State of a row. BLOCKED waits behind a run of its task. IGNORED is the id of a duplicate and no instance. */
 export type RowState = 'WAITING' | 'BLOCKED' | 'READY' | 'EXECUTING' | 'CANCELLING' | FinalState | 'IGNORED';

@@ -1,13 +1,13 @@
-import { journalPrefix } from '../../../shared/workflow/journal.js';
-import { policyOf } from '../../../services/job-tracker/store/common/policy-text.js';
-import { maxUnreadMessages } from '../../../shared/job/run-state.js';
+import { journalPrefix } from '../../../shared/workflow/journal.ts';
+import { policyOf } from '../../../services/job-tracker/store/common/policy-text.ts';
+import { maxUnreadMessages } from '../../../shared/job/run-state.ts';
 import type {
   MessageRow,
   PassMessages,
   PassMessagesOutcome,
   SendMessage,
-} from '../../../services/job-tracker/store/journal-store.js';
-import { signalRefusal } from '../../../services/job-tracker/store/common/run-state-columns.js';
+} from '../../../services/job-tracker/store/journal-store.ts';
+import { signalRefusal } from '../../../services/job-tracker/store/common/run-state-columns.ts';
 import type {
   MessageOutcome,
   RunState,
@@ -16,10 +16,10 @@ import type {
   See,
   Signal,
   SignalOutcome,
-} from '../../../services/job-tracker/store/run-state-store.js';
-import { heldUntil } from '../../../services/job-tracker/store/schedule-store.js';
-import { noteKey, runs } from './changes.js';
-import type { KeptState, Row, Tables } from './rows.js';
+} from '../../../services/job-tracker/store/run-state-store.ts';
+import { heldUntil } from '../../../services/job-tracker/store/schedule-store.ts';
+import { noteKey, runs } from './changes.ts';
+import type { KeptState, Row, Tables } from './rows.ts';
 
 /*
  * Checkpoints, signals and sleep.

@@ -11,16 +11,16 @@ import {
   pastPeriodsMs,
   type Release,
   type ReleaseOutcome,
-} from '../../../services/job-tracker/store/schedule-store.js';
-import { firstState } from './run-states.js';
-import type { Cancel, CancelOutcome, RefusedOutcome } from '../../../services/job-tracker/store/transitions.js';
-import { newSeries, oneTime, replacedSeries } from '../../../services/job-tracker/store/ran-record.js';
-import { isGuarded, type TaskKey } from '../../../services/job-tracker/store/task-key.js';
-import { isId } from '../../../shared/ids.js';
-import { enqueue, enqueueFreed, keep, noteKey, sameJob } from './changes.js';
-import { areTooMany, runsOf, stopRuns } from './end-runs.js';
-import { type Row, type StoredSchedule, type Tables, taskKey } from './rows.js';
-import { parkedUntil } from '../../../services/job-tracker/store/run-state-store.js';
+} from '../../../services/job-tracker/store/schedule-store.ts';
+import { firstState } from './run-states.ts';
+import type { Cancel, CancelOutcome, RefusedOutcome } from '../../../services/job-tracker/store/transitions.ts';
+import { newSeries, oneTime, replacedSeries } from '../../../services/job-tracker/store/ran-record.ts';
+import { isGuarded, type TaskKey } from '../../../services/job-tracker/store/task-key.ts';
+import { isId } from '../../../shared/ids.ts';
+import { enqueue, enqueueFreed, keep, noteKey, sameJob } from './changes.ts';
+import { areTooMany, runsOf, stopRuns } from './end-runs.ts';
+import { type Row, type StoredSchedule, type Tables, taskKey } from './rows.ts';
+import { parkedUntil } from '../../../services/job-tracker/store/run-state-store.ts';
 
 const maxTimes = 1_001;
 

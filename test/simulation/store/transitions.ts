@@ -1,4 +1,4 @@
-import { typeClash } from '../../../services/job-tracker/store/common/type-clash.js';
+import { typeClash } from '../../../services/job-tracker/store/common/type-clash.ts';
 import type {
   Admit,
   AdmitOutcome,
@@ -17,9 +17,9 @@ import type {
   Start,
   StartOutcome,
   Transition,
-} from '../../../services/job-tracker/store/transitions.js';
-import { isPartKey, taskIdOf } from '../../../services/job-tracker/store/task-key.js';
-import { isId } from '../../../shared/ids.js';
+} from '../../../services/job-tracker/store/transitions.ts';
+import { isPartKey, taskIdOf } from '../../../services/job-tracker/store/task-key.ts';
+import { isId } from '../../../shared/ids.ts';
 import {
   advance,
   cancelIdle,
@@ -33,15 +33,15 @@ import {
   placementOf,
   runs,
   sameJob,
-} from './changes.js';
-import { areTooMany, endRuns } from './end-runs.js';
-import { freeKey, giveTurns, holdKeyForParts, hurry, limitKey, mayStartInAdmit, rest, startInKey } from './keys.js';
-import { attemptOf, newlyReady, type Row, type Tables, taskKey } from './rows.js';
-import { withRequest } from './requests.js';
-import { keptStateOf, passMessages, save, see, sendMessage, signal, firstState } from './run-states.js';
-import { alter, cancelSchedule, enroll, fire, release } from './schedule-transitions.js';
-import { parkedUntil } from '../../../services/job-tracker/store/run-state-store.js';
-import { erasedJob, isErasedJob } from '../../../services/job-tracker/store/common/erased-job.js';
+} from './changes.ts';
+import { areTooMany, endRuns } from './end-runs.ts';
+import { freeKey, giveTurns, holdKeyForParts, hurry, limitKey, mayStartInAdmit, rest, startInKey } from './keys.ts';
+import { attemptOf, newlyReady, type Row, type Tables, taskKey } from './rows.ts';
+import { withRequest } from './requests.ts';
+import { keptStateOf, passMessages, save, see, sendMessage, signal, firstState } from './run-states.ts';
+import { alter, cancelSchedule, enroll, fire, release } from './schedule-transitions.ts';
+import { parkedUntil } from '../../../services/job-tracker/store/run-state-store.ts';
+import { erasedJob, isErasedJob } from '../../../services/job-tracker/store/common/erased-job.ts';
 
 /** Applies one change in the simplest possible way. */
 export function applyTransition(tables: Tables, t: Transition): Outcome {

@@ -1,6 +1,6 @@
-import { heldUntil } from '../../../services/job-tracker/store/schedule-store.js';
-import { setBackTo } from '../../../services/job-tracker/store/ran-record.js';
-import type { StoredSchedule, Tables } from './rows.js';
+import { heldUntil } from '../../../services/job-tracker/store/schedule-store.ts';
+import { setBackTo } from '../../../services/job-tracker/store/ran-record.ts';
+import type { StoredSchedule, Tables } from './rows.ts';
 
 /** Corrects what a clock that was ahead of `now` has postponed. */
 export function undoAhead(

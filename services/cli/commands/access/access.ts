@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { accessFiles } from '../../../../shared/access/access-folder.js';
+import { accessFiles } from '../../../../shared/access/access-folder.ts';
 import {
   authorityExpiry,
   type Certificate,
@@ -15,14 +15,14 @@ import {
   maxBrowserValidMs,
   renewAuthority,
   withOtherAuthorities,
-} from '../../../../shared/access/authority.js';
-import { unverifiedClaims } from '../../../../shared/access/tokens/claims.js';
-import { readKeyFile } from '../../../../shared/access/tokens/key-file.js';
-import type { Role } from '../../../../shared/access/roles.js';
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import { messageOf } from '../../../../shared/errors/lts-error.js';
-import { systemClock } from '../../../../shared/time/clock.js';
-import type { createTokenOptions, initAccessOptions } from './options.js';
+} from '../../../../shared/access/authority.ts';
+import { unverifiedClaims } from '../../../../shared/access/tokens/claims.ts';
+import { readKeyFile } from '../../../../shared/access/tokens/key-file.ts';
+import type { Role } from '../../../../shared/access/roles.ts';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import { messageOf } from '../../../../shared/errors/lts-error.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
+import type { createTokenOptions, initAccessOptions } from './options.ts';
 import {
   type Authority,
   readAuthority,
@@ -30,12 +30,12 @@ import {
   readSigningKey,
   writeAuthority,
   writeFolder,
-} from './authority-folder.js';
-import type { ClientHandler } from '../../command.js';
-import { formatTime } from '../../output/output.js';
-import { issuedTokens, recordToken } from './token-record.js';
-import { UsageError } from '../../usage-error.js';
-import { grantsInNamespace } from './grants.js';
+} from './authority-folder.ts';
+import type { ClientHandler } from '../../command.ts';
+import { formatTime } from '../../output/output.ts';
+import { issuedTokens, recordToken } from './token-record.ts';
+import { UsageError } from '../../usage-error.ts';
+import { grantsInNamespace } from './grants.ts';
 
 type AccessOptions = ValuesOf<typeof initAccessOptions>;
 

@@ -1,10 +1,10 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { JWK } from 'jose';
-import { accessFiles } from '../../../../shared/access/access-folder.js';
-import { authorityExpiry, type Certificate } from '../../../../shared/access/authority.js';
-import { messageOf } from '../../../../shared/errors/lts-error.js';
-import { UsageError } from '../../usage-error.js';
+import { accessFiles } from '../../../../shared/access/access-folder.ts';
+import { authorityExpiry, type Certificate } from '../../../../shared/access/authority.ts';
+import { messageOf } from '../../../../shared/errors/lts-error.ts';
+import { UsageError } from '../../usage-error.ts';
 
 /** File names of the authority's private keys, which stay with the administrator. */
 const authorityFiles = { key: 'ca.key', signing: 'signing.json' } as const;

@@ -1,5 +1,5 @@
-import { command, type CommandSet } from '../../command.js';
-import { createTokenOptions, initAccessOptions, listTokensOptions, revokeTokenOptions } from './options.js';
+import { command, type CommandSet } from '../../command.ts';
+import { createTokenOptions, initAccessOptions, listTokensOptions, revokeTokenOptions } from './options.ts';
 
 /** `lts access` and `lts token`: commands on certificates and tokens. */
 export const accessCommands: CommandSet = {
@@ -17,7 +17,7 @@ export const accessCommands: CommandSet = {
       examples: ['lts access init --host scheduler.example.com'],
       exits: [],
       hasCallExits: false,
-      handler: async () => (await import('./access.js')).initAccess,
+      handler: async () => (await import('./access.ts')).initAccess,
     }),
     command({
       path: ['access', 'renew'],
@@ -28,7 +28,7 @@ export const accessCommands: CommandSet = {
       examples: ['lts access renew --host scheduler.example.com'],
       exits: [],
       hasCallExits: false,
-      handler: async () => (await import('./access.js')).renewAccess,
+      handler: async () => (await import('./access.ts')).renewAccess,
     }),
     command({
       path: ['token', 'create'],
@@ -38,7 +38,7 @@ export const accessCommands: CommandSet = {
       examples: ['lts token create --name billing --role submit --out access/billing'],
       exits: [],
       hasCallExits: false,
-      handler: async () => (await import('./access.js')).createToken,
+      handler: async () => (await import('./access.ts')).createToken,
     }),
     command({
       path: ['token', 'list'],
@@ -47,7 +47,7 @@ export const accessCommands: CommandSet = {
       options: listTokensOptions,
       examples: ['lts token list --access access/admin'],
       exits: [],
-      handler: async () => (await import('./tokens.js')).listTokens,
+      handler: async () => (await import('./tokens.ts')).listTokens,
     }),
     command({
       path: ['token', 'revoke'],
@@ -56,7 +56,7 @@ export const accessCommands: CommandSet = {
       options: revokeTokenOptions,
       examples: ['lts token revoke --name billing --access access/admin'],
       exits: [],
-      handler: async () => (await import('./tokens.js')).revokeToken,
+      handler: async () => (await import('./tokens.ts')).revokeToken,
     }),
   ],
 };

@@ -1,4 +1,4 @@
-import { groupInNamespace } from '../../../../shared/namespace/groups.js';
+import { groupInNamespace } from '../../../../shared/namespace/groups.ts';
 
 /** Limits roles to a namespace: `operate` becomes `operate:test:*`. Throws INVALID_ARGUMENT. */
 export function grantsInNamespace(namespace: string, grants: readonly string[]): string[] {

@@ -1,5 +1,5 @@
-import { roles } from '../../../../shared/access/roles.js';
-import { duration, list, name, path, text } from '../../../../shared/config/kinds.js';
+import { roles } from '../../../../shared/access/roles.ts';
+import { duration, list, name, path, text } from '../../../../shared/config/kinds.ts';
 
 const roleForm = new RegExp(`^(${roles.join('|')})(:([\\w.:-]{1,64}|[\\w.:-]{0,63}\\*))?$`);
 

@@ -1,16 +1,16 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { accessFiles } from '../../../../shared/access/access-folder.js';
-import { type KeyFile, readKeyFile, trustsAnyIssuer } from '../../../../shared/access/tokens/key-file.js';
-import { providerIn } from '../../../../shared/access/tokens/provider-claims.js';
-import { Revocations } from '../../../../shared/access/tokens/revocations.js';
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import { systemClock } from '../../../../shared/time/clock.js';
-import { createTokenOptions, type listTokensOptions, type revokeTokenOptions } from './options.js';
-import type { ClientHandler } from '../../command.js';
-import { formatTime } from '../../output/output.js';
-import { issuedTokens } from './token-record.js';
-import { UsageError } from '../../usage-error.js';
+import { accessFiles } from '../../../../shared/access/access-folder.ts';
+import { type KeyFile, readKeyFile, trustsAnyIssuer } from '../../../../shared/access/tokens/key-file.ts';
+import { providerIn } from '../../../../shared/access/tokens/provider-claims.ts';
+import { Revocations } from '../../../../shared/access/tokens/revocations.ts';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
+import { createTokenOptions, type listTokensOptions, type revokeTokenOptions } from './options.ts';
+import type { ClientHandler } from '../../command.ts';
+import { formatTime } from '../../output/output.ts';
+import { issuedTokens } from './token-record.ts';
+import { UsageError } from '../../usage-error.ts';
 
 /** lts token list: lists the tokens issued with a signing key, and whether they are valid. */
 export const listTokens: ClientHandler<ValuesOf<typeof listTokensOptions>> = async ({ options, target, output }) => {

@@ -1,14 +1,14 @@
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import type { AlertRule } from '../../../../shared/grpc/generated/lts/v1/AlertRule.js';
-import { firstRules } from '../../../../shared/catalog/first-rules.js';
-import { kindNamed } from '../../../../shared/catalog/kinds.js';
-import { inNamespace } from '../../../../shared/namespace/names.js';
-import type { ClientCall, ClientHandler } from '../../command.js';
-import type { ExitName } from '../../exit-codes.js';
-import { formatTime } from '../../output/output.js';
-import type { Target } from '../../target.js';
-import { allEntries } from '../catalog/entries.js';
-import type { setupOptions } from './options.js';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import type { AlertRule } from '../../../../shared/grpc/generated/lts/v1/AlertRule.ts';
+import { firstRules } from '../../../../shared/catalog/first-rules.ts';
+import { kindNamed } from '../../../../shared/catalog/kinds.ts';
+import { inNamespace } from '../../../../shared/namespace/names.ts';
+import type { ClientCall, ClientHandler } from '../../command.ts';
+import type { ExitName } from '../../exit-codes.ts';
+import { formatTime } from '../../output/output.ts';
+import type { Target } from '../../target.ts';
+import { allEntries } from '../catalog/entries.ts';
+import type { setupOptions } from './options.ts';
 
 /** lts alert setup. The channel and the rules stay after a failed test, so that a receiver may be started later. */
 export const setUpChannel: ClientHandler<ValuesOf<typeof setupOptions>> = async (call) => {

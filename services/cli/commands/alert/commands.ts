@@ -1,5 +1,5 @@
-import { command, type CommandSet } from '../../command.js';
-import { problemOptions, setupOptions, silenceOptions } from './options.js';
+import { command, type CommandSet } from '../../command.ts';
+import { problemOptions, setupOptions, silenceOptions } from './options.ts';
 
 /** Time for a test notice, which may take 10 s by itself. */
 const testTimeout = '20s';
@@ -22,7 +22,7 @@ export const alertCommands: CommandSet = {
         ok: 'There is no critical problem, or each one is silenced.',
         failed: 'A problem is critical and not silenced, or the command failed.',
       },
-      handler: async () => (await import('./list-problems.js')).listProblems,
+      handler: async () => (await import('./list-problems.ts')).listProblems,
     }),
     command({
       path: ['alert', 'setup'],
@@ -37,7 +37,7 @@ export const alertCommands: CommandSet = {
       timeout: testTimeout,
       exits: [],
       exitMeanings: { failed: 'The test notice was not delivered, or the command failed.' },
-      handler: async () => (await import('./channels.js')).setUpChannel,
+      handler: async () => (await import('./channels.ts')).setUpChannel,
     }),
     command({
       path: ['alert', 'test'],
@@ -48,7 +48,7 @@ export const alertCommands: CommandSet = {
       timeout: testTimeout,
       exits: ['notFound'],
       exitMeanings: { failed: 'The test notice was not delivered, or the command failed.' },
-      handler: async () => (await import('./channels.js')).testChannel,
+      handler: async () => (await import('./channels.ts')).testChannel,
     }),
     command({
       path: ['alert', 'silence'],
@@ -60,7 +60,7 @@ export const alertCommands: CommandSet = {
       options: silenceOptions,
       examples: ["lts alert silence NO_WORKER --group etl --for 2h --reason 'moving the workers'"],
       exits: [],
-      handler: async () => (await import('./silence.js')).silenceProblems,
+      handler: async () => (await import('./silence.ts')).silenceProblems,
     }),
     command({
       path: ['alert', 'history'],
@@ -69,7 +69,7 @@ export const alertCommands: CommandSet = {
       options: {},
       examples: ['lts alert history'],
       exits: [],
-      handler: async () => (await import('./channels.js')).listNotices,
+      handler: async () => (await import('./channels.ts')).listNotices,
     }),
   ],
 };

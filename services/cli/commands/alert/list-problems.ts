@@ -1,8 +1,8 @@
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import { counted } from '../../../../shared/text/counted.js';
-import type { ClientHandler } from '../../command.js';
-import { formatTime } from '../../output/output.js';
-import type { problemOptions } from './options.js';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import { counted } from '../../../../shared/text/counted.ts';
+import type { ClientHandler } from '../../command.ts';
+import { formatTime } from '../../output/output.ts';
+import type { problemOptions } from './options.ts';
 
 /** lts problem list. */
 export const listProblems: ClientHandler<ValuesOf<typeof problemOptions>> = async ({ options, target, output }) => {

@@ -1,6 +1,6 @@
-import { channelFormats } from '../../../../shared/catalog/channel.js';
-import { choice, duration, list, secret, text } from '../../../../shared/config/kinds.js';
-import { languages } from '../../../../shared/problems/problem-texts.js';
+import { channelFormats } from '../../../../shared/catalog/channel.ts';
+import { choice, duration, list, secret, text } from '../../../../shared/config/kinds.ts';
+import { languages } from '../../../../shared/problems/problem-texts.ts';
 
 export const problemOptions = {
   group: { schema: text(), description: 'Only the problems of this group, and those of the cluster.' },

@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import { systemClock } from '../../../../shared/time/clock.js';
-import { inNamespace } from '../../../../shared/namespace/names.js';
-import type { ClientHandler } from '../../command.js';
-import { formatTime } from '../../output/output.js';
-import type { silenceOptions } from './options.js';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
+import { inNamespace } from '../../../../shared/namespace/names.ts';
+import type { ClientHandler } from '../../command.ts';
+import { formatTime } from '../../output/output.ts';
+import type { silenceOptions } from './options.ts';
 
 /** lts alert silence. The name follows from what the silence covers, so that the same command replaces it. */
 export const silenceProblems: ClientHandler<ValuesOf<typeof silenceOptions>> = async ({

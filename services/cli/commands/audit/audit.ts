@@ -1,19 +1,19 @@
-import { rpcs } from '../../../../shared/access/rpc-table.js';
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import type { AuditEntry__Output } from '../../../../shared/grpc/generated/lts/v1/AuditEntry.js';
-import type { ListAuditRequest } from '../../../../shared/grpc/generated/lts/v1/ListAuditRequest.js';
-import type { ListAuditResponse__Output } from '../../../../shared/grpc/generated/lts/v1/ListAuditResponse.js';
-import { systemClock } from '../../../../shared/time/clock.js';
-import type { exportAuditOptions, listAuditOptions } from './options.js';
-import type { Column } from '../../output/columns.js';
-import type { ClientHandler } from '../../command.js';
-import { counted } from '../../../../shared/text/counted.js';
-import { groupFilter } from '../../options/group-filter.js';
-import { formatTime } from '../../output/output.js';
-import { parsePeriod } from '../../options/parse-time.js';
-import { printPages } from '../../output/print-pages.js';
-import type { Target } from '../../target.js';
-import { toJson } from '../../output/to-json.js';
+import { rpcs } from '../../../../shared/access/rpc-table.ts';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import type { AuditEntry__Output } from '../../../../shared/grpc/generated/lts/v1/AuditEntry.ts';
+import type { ListAuditRequest } from '../../../../shared/grpc/generated/lts/v1/ListAuditRequest.ts';
+import type { ListAuditResponse__Output } from '../../../../shared/grpc/generated/lts/v1/ListAuditResponse.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
+import type { exportAuditOptions, listAuditOptions } from './options.ts';
+import type { Column } from '../../output/columns.ts';
+import type { ClientHandler } from '../../command.ts';
+import { counted } from '../../../../shared/text/counted.ts';
+import { groupFilter } from '../../options/group-filter.ts';
+import { formatTime } from '../../output/output.ts';
+import { parsePeriod } from '../../options/parse-time.ts';
+import { printPages } from '../../output/print-pages.ts';
+import type { Target } from '../../target.ts';
+import { toJson } from '../../output/to-json.ts';
 
 const columns: readonly Column<AuditEntry__Output>[] = [
   ['time', ({ at }) => formatTime(at)],

@@ -1,5 +1,5 @@
-import { command, type CommandSet } from '../../command.js';
-import { exportAuditOptions, listAuditOptions } from './options.js';
+import { command, type CommandSet } from '../../command.ts';
+import { exportAuditOptions, listAuditOptions } from './options.ts';
 
 /** `lts audit`: commands that read the audit trail. */
 export const auditCommands: CommandSet = {
@@ -14,7 +14,7 @@ export const auditCommands: CommandSet = {
       options: listAuditOptions,
       examples: ['lts audit list --group demo --from -12h', 'lts audit list --call DeleteSchedule'],
       exits: [],
-      handler: async () => (await import('./audit.js')).listAudit,
+      handler: async () => (await import('./audit.ts')).listAudit,
     }),
     command({
       path: ['audit', 'export'],
@@ -23,7 +23,7 @@ export const auditCommands: CommandSet = {
       options: exportAuditOptions,
       examples: ['lts audit export --from -30d > audit.jsonl'],
       exits: [],
-      handler: async () => (await import('./audit.js')).exportAudit,
+      handler: async () => (await import('./audit.ts')).exportAudit,
     }),
   ],
 };

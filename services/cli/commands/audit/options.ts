@@ -1,6 +1,6 @@
-import { int, text } from '../../../../shared/config/kinds.js';
-import { time } from '../../options/common-options.js';
-import { groupsOption } from '../../options/group-filter.js';
+import { int, text } from '../../../../shared/config/kinds.ts';
+import { time } from '../../options/common-options.ts';
+import { groupsOption } from '../../options/group-filter.ts';
 
 export const exportAuditOptions = {
   caller: {

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { eventually } from '../../../../test/kit/eventually.js';
-import { type Ended, lts } from '../../../../test/kit/lts.js';
-import { ServiceProcess } from '../../../../test/kit/service-process.js';
+import { eventually } from '../../../../test/kit/eventually.ts';
+import { type Ended, lts } from '../../../../test/kit/lts.ts';
+import { ServiceProcess } from '../../../../test/kit/service-process.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lts-calendar-'));
 let tracker: ServiceProcess;

@@ -1,4 +1,4 @@
-import { command, type CommandSet } from '../../command.js';
+import { command, type CommandSet } from '../../command.ts';
 
 /** `lts calendar`, beside the commands that every kind of the catalog has. */
 export const calendarCommands: CommandSet = {
@@ -14,7 +14,7 @@ export const calendarCommands: CommandSet = {
       options: {},
       examples: ['lts calendar month cn-work 2026-10'],
       exits: ['notFound'],
-      handler: async () => (await import('./show-month.js')).showMonth,
+      handler: async () => (await import('./show-month.ts')).showMonth,
     }),
   ],
 };

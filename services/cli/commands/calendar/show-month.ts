@@ -1,6 +1,6 @@
-import { dayNames } from '../../../../shared/schedule/field-parser.js';
-import { systemClock } from '../../../../shared/time/clock.js';
-import type { ClientHandler } from '../../command.js';
+import { dayNames } from '../../../../shared/schedule/field-parser.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
+import type { ClientHandler } from '../../command.ts';
 
 /** lts calendar month: prints a line for each day. */
 export const showMonth: ClientHandler<object> = async ({ args: [name = '', given], target, output }) => {

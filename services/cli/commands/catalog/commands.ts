@@ -1,5 +1,5 @@
-import { catalogKinds, type NamedKind } from '../../../../shared/catalog/kinds.js';
-import { type ClientCommand, command, type CommandSet } from '../../command.js';
+import { catalogKinds, type NamedKind } from '../../../../shared/catalog/kinds.ts';
+import { type ClientCommand, command, type CommandSet } from '../../command.ts';
 
 const purposes: Readonly<Record<string, string>> = {
   channel: 'Destinations of alerts, such as mail, chat and webhooks',
@@ -17,7 +17,7 @@ function commandsOf(kind: NamedKind): ClientCommand[] {
       description: `Lists the ${kind.plural}.`,
       arguments: [{ name: 'prefix', required: false, description: 'Only names that begin with this text.' }],
       exits: [],
-      handler: async () => (await import('./entries.js')).listEntries(kind),
+      handler: async () => (await import('./entries.ts')).listEntries(kind),
     }),
     command({
       options: {},
@@ -26,7 +26,7 @@ function commandsOf(kind: NamedKind): ClientCommand[] {
       description: `Prints one of the ${kind.plural} as a file for lts apply.`,
       arguments: [name],
       exits: ['notFound'],
-      handler: async () => (await import('./entries.js')).getEntry(kind),
+      handler: async () => (await import('./entries.ts')).getEntry(kind),
     }),
     command({
       options: {},
@@ -35,7 +35,7 @@ function commandsOf(kind: NamedKind): ClientCommand[] {
       description: `Deletes one of the ${kind.plural}.`,
       arguments: [name],
       exits: ['notFound'],
-      handler: async () => (await import('./entries.js')).deleteEntry(kind),
+      handler: async () => (await import('./entries.ts')).deleteEntry(kind),
     }),
   ];
 }

@@ -1,12 +1,12 @@
-import { unpacked } from '../../../../shared/catalog/entries.js';
-import { groupsOfEntry, type NamedKind } from '../../../../shared/catalog/kinds.js';
-import type { CatalogEntry__Output } from '../../../../shared/grpc/generated/lts/v1/CatalogEntry.js';
-import { inNamespace, isInNamespace } from '../../../../shared/namespace/names.js';
-import type { ClientHandler } from '../../command.js';
-import { formatTime } from '../../output/output.js';
-import type { Target } from '../../target.js';
-import { yamlOf } from '../../../../shared/definitions/yaml-text.js';
-import { toFileForm } from './file-form.js';
+import { unpacked } from '../../../../shared/catalog/entries.ts';
+import { groupsOfEntry, type NamedKind } from '../../../../shared/catalog/kinds.ts';
+import type { CatalogEntry__Output } from '../../../../shared/grpc/generated/lts/v1/CatalogEntry.ts';
+import { inNamespace, isInNamespace } from '../../../../shared/namespace/names.ts';
+import type { ClientHandler } from '../../command.ts';
+import { formatTime } from '../../output/output.ts';
+import type { Target } from '../../target.ts';
+import { yamlOf } from '../../../../shared/definitions/yaml-text.ts';
+import { toFileForm } from './file-form.ts';
 
 type Caller = Pick<Target, 'call'>;
 

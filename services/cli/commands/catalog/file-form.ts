@@ -1,13 +1,13 @@
 /** The form of catalog entries in files: the name beside the fields, and durations and times as text. */
-import { checkedEntry, messageOfKind, unpacked } from '../../../../shared/catalog/entries.js';
-import type { NamedKind } from '../../../../shared/catalog/kinds.js';
-import type { CatalogEntry__Output } from '../../../../shared/grpc/generated/lts/v1/CatalogEntry.js';
-import { refuse, type Values } from '../../../../shared/job/field-checks.js';
-import { givenFields } from '../../../../shared/job/given-fields.js';
-import { parseInstant } from '../../../../shared/schedule/instant.js';
-import { formatDuration, parseDuration } from '../../../../shared/time/duration.js';
-import { convertNumberFields } from '../../job-input/numbers-in-text.js';
-import { formatTime } from '../../output/output.js';
+import { checkedEntry, messageOfKind, unpacked } from '../../../../shared/catalog/entries.ts';
+import type { NamedKind } from '../../../../shared/catalog/kinds.ts';
+import type { CatalogEntry__Output } from '../../../../shared/grpc/generated/lts/v1/CatalogEntry.ts';
+import { refuse, type Values } from '../../../../shared/job/field-checks.ts';
+import { givenFields } from '../../../../shared/job/given-fields.ts';
+import { parseInstant } from '../../../../shared/schedule/instant.ts';
+import { formatDuration, parseDuration } from '../../../../shared/time/duration.ts';
+import { convertNumberFields } from '../../job-input/numbers-in-text.ts';
+import { formatTime } from '../../output/output.ts';
 
 const textForms = {
   duration: { format: formatDuration, parse: parseDuration, rule: 'give a duration such as 90s, 10m, 25h or 7d' },

@@ -1,4 +1,4 @@
-import { command, type CommandSet } from '../../command.js';
+import { command, type CommandSet } from '../../command.ts';
 
 /** `lts cluster`: the overview of the cluster. */
 export const clusterCommands: CommandSet = {
@@ -12,7 +12,7 @@ export const clusterCommands: CommandSet = {
       examples: ['lts cluster'],
       exits: [],
       exitMeanings: { ok: 'A tracker has answered, also if the cluster is DEGRADED.' },
-      handler: async () => (await import('./show-cluster.js')).showCluster,
+      handler: async () => (await import('./show-cluster.ts')).showCluster,
     }),
   ],
 };

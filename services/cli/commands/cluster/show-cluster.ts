@@ -1,11 +1,11 @@
-import { folderWarnings } from '../../../../shared/access/access-warnings.js';
-import type { GetClusterResponse__Output } from '../../../../shared/grpc/generated/lts/v1/GetClusterResponse.js';
-import { formatRanges } from '../../../../shared/ranges.js';
-import { tzdataDiffers } from '../../../../shared/schedule/tzdata.js';
-import { systemClock } from '../../../../shared/time/clock.js';
-import type { ClientHandler } from '../../command.js';
-import { formatRows } from '../../output/columns.js';
-import { formatRecord, formatTime } from '../../output/output.js';
+import { folderWarnings } from '../../../../shared/access/access-warnings.ts';
+import type { GetClusterResponse__Output } from '../../../../shared/grpc/generated/lts/v1/GetClusterResponse.ts';
+import { formatRanges } from '../../../../shared/ranges.ts';
+import { tzdataDiffers } from '../../../../shared/schedule/tzdata.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
+import type { ClientHandler } from '../../command.ts';
+import { formatRows } from '../../output/columns.ts';
+import { formatRecord, formatTime } from '../../output/output.ts';
 
 type Cluster = GetClusterResponse__Output;
 

@@ -1,5 +1,5 @@
-import { command, type CommandSet } from '../../command.js';
-import { importCrontabOptions } from './options.js';
+import { command, type CommandSet } from '../../command.ts';
+import { importCrontabOptions } from './options.ts';
 
 /** `lts import crontab`: turns the entries of a crontab into schedules for agents. */
 export const crontabCommands: CommandSet = {
@@ -22,7 +22,7 @@ export const crontabCommands: CommandSet = {
       ],
       exits: [],
       exitMeanings: { failed: 'A line was not imported, or the command failed.' },
-      handler: async () => (await import('./import-crontab.js')).importCrontab,
+      handler: async () => (await import('./import-crontab.ts')).importCrontab,
     }),
   ],
 };

@@ -4,12 +4,12 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { formatInstant } from '../../../../shared/schedule/instant.js';
-import { planOf, timetableOf } from '../../../../shared/schedule/schedule-plan.js';
-import { spreadOf } from '../../../../shared/schedule/spread.js';
-import { warningsOf } from './entry-warnings.js';
-import { jobFromEntry } from './job-from-entry.js';
-import { type Crontab, crontabText, readCrontab } from './read-crontab.js';
+import { formatInstant } from '../../../../shared/schedule/instant.ts';
+import { planOf, timetableOf } from '../../../../shared/schedule/schedule-plan.ts';
+import { spreadOf } from '../../../../shared/schedule/spread.ts';
+import { warningsOf } from './entry-warnings.ts';
+import { jobFromEntry } from './job-from-entry.ts';
+import { type Crontab, crontabText, readCrontab } from './read-crontab.ts';
 
 const place = { group: 'ops', zone: 'UTC', user: '', node: undefined };
 const from = Date.UTC(2026, 0, 1);

@@ -1,5 +1,5 @@
-import { cronDefaults, hasBackground, withoutFinalAmpersand } from './job-from-entry.js';
-import { type CronEntry, hasNoBreakSpace } from './read-crontab.js';
+import { cronDefaults, hasBackground, withoutFinalAmpersand } from './job-from-entry.ts';
+import { type CronEntry, hasNoBreakSpace } from './read-crontab.ts';
 
 /** Pattern of a sixth time field: the weekday of an expression with seconds, or a year. */
 const timeField = /^(?:[\d*?,/#L-]|sun|mon|tue|wed|thu|fri|sat)+$/i;

@@ -2,11 +2,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Schedule } from '../../../../shared/grpc/generated/lts/v1/Schedule.js';
-import { eventually } from '../../../../test/kit/eventually.js';
-import { type Ended, lts } from '../../../../test/kit/lts.js';
-import { lastingPort } from '../../../../test/kit/ports.js';
-import { ServiceProcess } from '../../../../test/kit/service-process.js';
+import type { Schedule } from '../../../../shared/grpc/generated/lts/v1/Schedule.ts';
+import { eventually } from '../../../../test/kit/eventually.ts';
+import { type Ended, lts } from '../../../../test/kit/lts.ts';
+import { lastingPort } from '../../../../test/kit/ports.ts';
+import { ServiceProcess } from '../../../../test/kit/service-process.ts';
 
 // The real command against a real tracker.
 

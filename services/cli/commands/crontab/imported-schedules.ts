@@ -1,6 +1,6 @@
-import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.js';
-import { type ImportSettings, taskIdPrefix, taskIdsOf } from './job-from-entry.js';
-import type { CronEntry } from './read-crontab.js';
+import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.ts';
+import { type ImportSettings, taskIdPrefix, taskIdsOf } from './job-from-entry.ts';
+import type { CronEntry } from './read-crontab.ts';
 
 /** Task id of an entry, with its schedule from an earlier import, if any. */
 export interface Match {

@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
-import { isReboot } from '../../../../shared/schedule/never.js';
+import { isReboot } from '../../../../shared/schedule/never.ts';
 import { basename } from 'node:path';
-import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { newId } from '../../../../shared/ids.js';
-import { checkJob } from '../../../../shared/job/check-job.js';
-import type { CronEntry } from './read-crontab.js';
+import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { newId } from '../../../../shared/ids.ts';
+import { checkJob } from '../../../../shared/job/check-job.ts';
+import type { CronEntry } from './read-crontab.ts';
 
 /** Import settings that the crontab itself does not contain. */
 export interface ImportSettings {

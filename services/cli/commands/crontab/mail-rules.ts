@@ -1,4 +1,4 @@
-import { yamlOf } from '../../../../shared/definitions/yaml-text.js';
+import { yamlOf } from '../../../../shared/definitions/yaml-text.ts';
 
 /**
  * Returns the file for `lts apply` that mails the failures of imported entries to their MAILTO. Undefined if none has one.

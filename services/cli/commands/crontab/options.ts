@@ -1,4 +1,4 @@
-import { bool, text } from '../../../../shared/config/kinds.js';
+import { bool, text } from '../../../../shared/config/kinds.ts';
 
 export const importCrontabOptions = {
   group: { schema: text(), required: true, description: 'Group whose agents run the entries.' },

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
-import { readText } from '../../../../shared/text/read-text.js';
-import { readSchedule } from './cron-schedule.js';
+import { readText } from '../../../../shared/text/read-text.ts';
+import { readSchedule } from './cron-schedule.ts';
 
 /*
  * Reads a crontab as crontab(5) of cronie describes it. A setting of a variable applies to the entries below it.

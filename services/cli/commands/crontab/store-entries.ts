@@ -1,9 +1,9 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.js';
-import { errorOf } from '../../../../shared/grpc/submit-refusal.js';
-import type { Target } from '../../target.js';
-import { crontabFields } from './job-from-entry.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.ts';
+import { errorOf } from '../../../../shared/grpc/submit-refusal.ts';
+import type { Target } from '../../target.ts';
+import { crontabFields } from './job-from-entry.ts';
 
 /** Returns the schedule's job with the crontab-controlled fields taken from `job`. */
 export function withCrontabFields({ job: stored }: Schedule__Output, job: Job): Job {

@@ -1,6 +1,6 @@
-import { catalogKinds } from '../../../../shared/catalog/kinds.js';
-import { command, type CommandSet } from '../../command.js';
-import { applyOptions, exportOptions } from './options.js';
+import { catalogKinds } from '../../../../shared/catalog/kinds.ts';
+import { command, type CommandSet } from '../../command.ts';
+import { applyOptions, exportOptions } from './options.ts';
 
 const plurals = catalogKinds.map(({ plural }) => plural).join(', ');
 const lists = catalogKinds.map(({ list }) => list).join(', ');
@@ -30,7 +30,7 @@ export const definitionCommands: CommandSet = {
       ],
       exits: [],
       exitMeanings: { failed: 'A definition could not be applied, or the command failed.' },
-      handler: async () => (await import('./apply.js')).apply,
+      handler: async () => (await import('./apply.ts')).apply,
     }),
     command({
       path: ['export'],
@@ -39,7 +39,7 @@ export const definitionCommands: CommandSet = {
       options: exportOptions,
       examples: ["lts export --group 'etl-*' > etl.yaml"],
       exits: [],
-      handler: async () => (await import('./export.js')).exportDefinitions,
+      handler: async () => (await import('./export.ts')).exportDefinitions,
     }),
   ],
 };

@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { eventually } from '../../../../test/kit/eventually.js';
-import { lts } from '../../../../test/kit/lts.js';
-import { ServiceProcess } from '../../../../test/kit/service-process.js';
+import { eventually } from '../../../../test/kit/eventually.ts';
+import { lts } from '../../../../test/kit/lts.ts';
+import { ServiceProcess } from '../../../../test/kit/service-process.ts';
 
 // The real command against a real tracker.
 

@@ -1,12 +1,12 @@
-import { changedFields, referencesOf, unpacked } from '../../../../shared/catalog/entries.js';
-import { groupsOfEntry, type NamedKind } from '../../../../shared/catalog/kinds.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { Target } from '../../target.js';
-import { allEntries } from '../catalog/entries.js';
-import { type Definitions, groupsIn } from './read-definitions.js';
-import type { Step } from './step.js';
-import type { Values } from '../../../../shared/job/field-checks.js';
-import { inNamespace, namespaceOf, withoutNamespace } from '../../../../shared/namespace/names.js';
+import { changedFields, referencesOf, unpacked } from '../../../../shared/catalog/entries.ts';
+import { groupsOfEntry, type NamedKind } from '../../../../shared/catalog/kinds.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { Target } from '../../target.ts';
+import { allEntries } from '../catalog/entries.ts';
+import { type Definitions, groupsIn } from './read-definitions.ts';
+import type { Step } from './step.ts';
+import type { Values } from '../../../../shared/job/field-checks.ts';
+import { inNamespace, namespaceOf, withoutNamespace } from '../../../../shared/namespace/names.ts';
 
 /**
  * Compares the entries of a kind with those of the files. `unwanted` deletes the stored ones that the files lack, if the

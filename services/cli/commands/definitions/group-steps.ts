@@ -1,10 +1,10 @@
-import { givenFields } from '../../../../shared/job/given-fields.js';
-import { noLimit } from '../../../../shared/job/limit-fields.js';
-import type { Target } from '../../target.js';
-import { keysWithLimits } from '../queue/keys.js';
-import { setLimits } from '../queue/limit-queue.js';
-import type { Definitions, Limits } from './read-definitions.js';
-import type { Step } from './step.js';
+import { givenFields } from '../../../../shared/job/given-fields.ts';
+import { noLimit } from '../../../../shared/job/limit-fields.ts';
+import type { Target } from '../../target.ts';
+import { keysWithLimits } from '../queue/keys.ts';
+import { setLimits } from '../queue/limit-queue.ts';
+import type { Definitions, Limits } from './read-definitions.ts';
+import type { Step } from './step.ts';
 
 /** Returns the limits of a message as files have them: a pause is temporary. */
 export function lastingLimits(message: object | null | undefined): Limits {

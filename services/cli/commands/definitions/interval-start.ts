@@ -1,6 +1,6 @@
 /** The start of an interval that its job does not name. An export writes it, so that a copy continues the same times. */
-import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.js';
+import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.ts';
 
 /** Returns the start as a `trigger_time`, or undefined if the schedule needs none. */
 export function intervalStart(schedule: Schedule__Output): number | undefined {

@@ -1,5 +1,5 @@
-import { bool, int, list, path, text } from '../../../../shared/config/kinds.js';
-import { groupsOption } from '../../options/group-filter.js';
+import { bool, int, list, path, text } from '../../../../shared/config/kinds.ts';
+import { groupsOption } from '../../options/group-filter.ts';
 
 export const applyOptions = {
   file: {

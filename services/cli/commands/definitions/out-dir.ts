@@ -1,8 +1,8 @@
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { messageOf } from '../../../../shared/errors/lts-error.js';
-import { maxDefinitionsMiB } from '../../job-input/yaml/read-entries.js';
-import { UsageError } from '../../usage-error.js';
+import { messageOf } from '../../../../shared/errors/lts-error.ts';
+import { maxDefinitionsMiB } from '../../job-input/yaml/read-entries.ts';
+import { UsageError } from '../../usage-error.ts';
 
 /** Size at which the next file begins. The rest of the limit is for the last entry, and for edits. */
 const fileBytes = (maxDefinitionsMiB / 4) * 1024 * 1024;

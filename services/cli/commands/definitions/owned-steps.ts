@@ -1,7 +1,7 @@
-import { applyOwned, type OwnedDefinitions } from '../../../../shared/definitions/apply-owned.js';
-import { shortName } from '../../output/output.js';
-import type { Target } from '../../target.js';
-import type { Step } from './step.js';
+import { applyOwned, type OwnedDefinitions } from '../../../../shared/definitions/apply-owned.ts';
+import { shortName } from '../../output/output.ts';
+import type { Target } from '../../target.ts';
+import type { Step } from './step.ts';
 
 /** Applies the definitions of an owner, and returns what was done. Undefined if a higher revision has been applied. */
 export async function ownedSteps(definitions: OwnedDefinitions, target: Target): Promise<Step[] | undefined> {

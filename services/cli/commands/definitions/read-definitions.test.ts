@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { sized } from '../../../../test/kit/sized.js';
-import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { readDefinitions } from './read-definitions.js';
+import { sized } from '../../../../test/kit/sized.ts';
+import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { readDefinitions } from './read-definitions.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lts-definitions-'));
 const file = join(folder, 'jobs.yaml');

@@ -1,23 +1,23 @@
-import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { groupForm, requiredKeyCheck } from '../../../../shared/job/job-names.js';
-import { isSchedule } from '../../../../shared/job/check-schedule.js';
-import { jobFromRecord } from '../../job-input/job-from-record.js';
-import { numberInText } from '../../job-input/numbers-in-text.js';
-import { UsageError } from '../../usage-error.js';
-import { entriesOf, type Entry } from '../../job-input/yaml/read-entries.js';
-import type { KindName } from '../../../../shared/catalog/kind.js';
-import { catalogKinds } from '../../../../shared/catalog/kinds.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { type FieldCheck, flag, type Values } from '../../../../shared/job/field-checks.js';
-import { groupLimitChecks, keyLimitChecks } from '../../../../shared/job/limit-fields.js';
+import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { groupForm, requiredKeyCheck } from '../../../../shared/job/job-names.ts';
+import { isSchedule } from '../../../../shared/job/check-schedule.ts';
+import { jobFromRecord } from '../../job-input/job-from-record.ts';
+import { numberInText } from '../../job-input/numbers-in-text.ts';
+import { UsageError } from '../../usage-error.ts';
+import { entriesOf, type Entry } from '../../job-input/yaml/read-entries.ts';
+import type { KindName } from '../../../../shared/catalog/kind.ts';
+import { catalogKinds } from '../../../../shared/catalog/kinds.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { type FieldCheck, flag, type Values } from '../../../../shared/job/field-checks.ts';
+import { groupLimitChecks, keyLimitChecks } from '../../../../shared/job/limit-fields.ts';
 import {
   calendarInNamespace,
   entryInNamespace,
   entryNameInNamespace,
   groupInNamespace,
   jobInNamespace,
-} from '../../../../shared/namespace/groups.js';
-import { fromFileForm } from '../catalog/file-form.js';
+} from '../../../../shared/namespace/groups.ts';
+import { fromFileForm } from '../catalog/file-form.ts';
 
 /** Limits of a group or a key, by their fields. */
 export type Limits = Partial<Record<string, number | boolean>>;

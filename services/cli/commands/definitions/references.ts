@@ -1,16 +1,16 @@
-import { referencesOf, unpacked } from '../../../../shared/catalog/entries.js';
-import { kindNamed, type NamedKind } from '../../../../shared/catalog/kinds.js';
-import { resolveCalendar, storedCalendarName } from '../../../../shared/calendar/open-times.js';
-import { quoted } from '../../../../shared/errors/quoted.js';
-import { toLtsError } from '../../../../shared/errors/lts-error.js';
-import type { Values } from '../../../../shared/job/field-checks.js';
-import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { namespaceOf } from '../../../../shared/namespace/names.js';
-import type { Target } from '../../target.js';
-import { allEntries } from '../catalog/entries.js';
-import type { Definitions } from './read-definitions.js';
-import type { Step } from './step.js';
-import { namespaceOfEntry } from '../../../../shared/namespace/groups.js';
+import { referencesOf, unpacked } from '../../../../shared/catalog/entries.ts';
+import { kindNamed, type NamedKind } from '../../../../shared/catalog/kinds.ts';
+import { resolveCalendar, storedCalendarName } from '../../../../shared/calendar/open-times.ts';
+import { quoted } from '../../../../shared/errors/quoted.ts';
+import { toLtsError } from '../../../../shared/errors/lts-error.ts';
+import type { Values } from '../../../../shared/job/field-checks.ts';
+import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { namespaceOf } from '../../../../shared/namespace/names.ts';
+import type { Target } from '../../target.ts';
+import { allEntries } from '../catalog/entries.ts';
+import type { Definitions } from './read-definitions.ts';
+import type { Step } from './step.ts';
+import { namespaceOfEntry } from '../../../../shared/namespace/groups.ts';
 
 /** Checks the names in definitions against the files and the store, so that nothing builds on a missing or failed entry. */
 export class References {

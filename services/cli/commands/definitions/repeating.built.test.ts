@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import Database from 'better-sqlite3';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { eventually } from '../../../../test/kit/eventually.js';
-import { lts } from '../../../../test/kit/lts.js';
-import { ServiceProcess } from '../../../../test/kit/service-process.js';
+import { eventually } from '../../../../test/kit/eventually.ts';
+import { lts } from '../../../../test/kit/lts.ts';
+import { ServiceProcess } from '../../../../test/kit/service-process.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lts-apply-'));
 let tracker: ServiceProcess;

@@ -1,4 +1,4 @@
-import type { KindName } from '../../../../shared/catalog/kind.js';
+import type { KindName } from '../../../../shared/catalog/kind.ts';
 
 /** Planned action of `lts apply` for one entry. */
 export interface Step {

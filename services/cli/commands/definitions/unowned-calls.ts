@@ -1,9 +1,9 @@
 /** The calls by which `lts apply` without an owner learns and records what only the tracker can know. */
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { DefinitionChange } from '../../../../shared/grpc/generated/lts/v1/DefinitionChange.js';
-import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { Target } from '../../target.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { encodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { DefinitionChange } from '../../../../shared/grpc/generated/lts/v1/DefinitionChange.ts';
+import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { Target } from '../../target.ts';
 
 const [maxJobs, maxBytes] = [1_000, 2 * 1024 * 1024];
 

@@ -1,14 +1,14 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { formatInstant, parseInstant } from '../../../../shared/schedule/instant.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { formatInstant, parseInstant } from '../../../../shared/schedule/instant.ts';
 import {
   planOf,
   type SchedulePlan,
   timesWithoutBounds,
   timetableOf,
-} from '../../../../shared/schedule/schedule-plan.js';
-import { jobFromRecord } from '../../job-input/job-from-record.js';
-import { UsageError } from '../../usage-error.js';
-import { type Entry, type FileJob, LeftOut, withoutTimes } from './entry.js';
+} from '../../../../shared/schedule/schedule-plan.ts';
+import { jobFromRecord } from '../../job-input/job-from-record.ts';
+import { UsageError } from '../../usage-error.ts';
+import { type Entry, type FileJob, LeftOut, withoutTimes } from './entry.ts';
 
 /** The value in a refusal of a field that may hold a password. */
 const shownContent = /^((?:ext_params|payload|script|web_call|sharding)\b.*?) is ".*"(?=; )/s;

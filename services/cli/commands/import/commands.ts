@@ -1,6 +1,6 @@
-import { type ClientCommand, command, type CommandSet } from '../../command.js';
-import type { Importer } from './import-jobs.js';
-import { importCalendarOptions, importElasticJobOptions, importJobsOptions } from './options.js';
+import { type ClientCommand, command, type CommandSet } from '../../command.ts';
+import type { Importer } from './import-jobs.ts';
+import { importCalendarOptions, importElasticJobOptions, importJobsOptions } from './options.ts';
 
 const tableFiles = 'Dumps of MySQL or MariaDB, or CSV files with a header. Use - for standard input.';
 
@@ -23,7 +23,7 @@ function importCommand({ name, what, files, example, options = importJobsOptions
     exits: [],
     hasCallExits: false,
     exitMeanings: { failed: 'A job was left out, or the command failed.' },
-    handler: async () => (await import('./import-jobs.js')).importJobs(await importer()),
+    handler: async () => (await import('./import-jobs.ts')).importJobs(await importer()),
   });
 }
 
@@ -39,14 +39,14 @@ export const importCommands: CommandSet = {
       what: 'the jobs of XXL-JOB',
       files: tableFiles,
       example: 'xxl_job.sql --zone Asia/Shanghai',
-      importer: async () => (await import('./xxl-job.js')).xxlJobEntries,
+      importer: async () => (await import('./xxl-job.ts')).xxlJobEntries,
     }),
     importCommand({
       name: 'quartz',
       what: 'the triggers of Quartz',
       files: tableFiles,
       example: 'qrtz_*.csv --zone Europe/Berlin --group billing',
-      importer: async () => (await import('./quartz.js')).quartzEntries,
+      importer: async () => (await import('./quartz.ts')).quartzEntries,
     }),
     importCommand({
       name: 'elasticjob',
@@ -54,14 +54,14 @@ export const importCommands: CommandSet = {
       files: 'Copies of the nodes NAMESPACE/JOB/config, or YAML files of Spring Boot.',
       options: importElasticJobOptions,
       example: 'shop/*/config --zone Asia/Shanghai',
-      importer: async () => (await import('./elasticjob.js')).elasticJobEntries,
+      importer: async () => (await import('./elasticjob.ts')).elasticJobEntries,
     }),
     importCommand({
       name: 'lts',
       what: 'the cron and repeat jobs of LTS for Java',
       files: tableFiles,
       example: 'lts.sql --zone Asia/Shanghai',
-      importer: async () => (await import('./lts.js')).ltsEntries,
+      importer: async () => (await import('./lts.ts')).ltsEntries,
     }),
     command({
       path: ['import', 'calendar'],
@@ -73,7 +73,7 @@ export const importCommands: CommandSet = {
       examples: ['lts import calendar holidays.ics --name work --weekend SAT-SUN > work.yaml'],
       exits: [],
       hasCallExits: false,
-      handler: async () => (await import('./calendar/import-calendar.js')).importCalendar,
+      handler: async () => (await import('./calendar/import-calendar.ts')).importCalendar,
     }),
   ],
 };

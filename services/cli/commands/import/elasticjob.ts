@@ -1,13 +1,13 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { parseYaml, YamlRefusal } from '../../../../shared/config/parse-yaml.js';
-import { quoted } from '../../../../shared/errors/quoted.js';
-import { readText, UnknownEncoding } from '../../../../shared/text/read-text.js';
-import { readInput } from '../../options/read-input.js';
-import { UsageError } from '../../usage-error.js';
-import { Entry, type ImportContext, LeftOut, withoutTimes } from './entry.js';
-import { activeSettings, applicationsOf, flatten, keyOf, type Setting, type SpringFile } from './spring-config.js';
-import { BadValue, Row } from './tables/tables.js';
+import { parseYaml, YamlRefusal } from '../../../../shared/config/parse-yaml.ts';
+import { quoted } from '../../../../shared/errors/quoted.ts';
+import { readText, UnknownEncoding } from '../../../../shared/text/read-text.ts';
+import { readInput } from '../../options/read-input.ts';
+import { UsageError } from '../../usage-error.ts';
+import { Entry, type ImportContext, LeftOut, withoutTimes } from './entry.ts';
+import { activeSettings, applicationsOf, flatten, keyOf, type Setting, type SpringFile } from './spring-config.ts';
+import { BadValue, Row } from './tables/tables.ts';
 
 const maxFileMiB = 4;
 const maxShards = 1_000;

@@ -1,11 +1,11 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { quoted } from '../../../../shared/errors/quoted.js';
-import { groupForm } from '../../../../shared/job/job-names.js';
-import { isTaskId } from '../../../../shared/job/names/name-rule.js';
-import { formatInstant } from '../../../../shared/schedule/instant.js';
-import { zoneOf } from '../../../../shared/schedule/zone.js';
-import { UsageError } from '../../usage-error.js';
-import { importedName } from '../../../../shared/job/names/hashed-names.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { quoted } from '../../../../shared/errors/quoted.ts';
+import { groupForm } from '../../../../shared/job/job-names.ts';
+import { isTaskId } from '../../../../shared/job/names/name-rule.ts';
+import { formatInstant } from '../../../../shared/schedule/instant.ts';
+import { zoneOf } from '../../../../shared/schedule/zone.ts';
+import { UsageError } from '../../usage-error.ts';
+import { importedName } from '../../../../shared/job/names/hashed-names.ts';
 
 /** Fields of a job, as a file for `lts apply` has them. */
 export type FileJob = Record<string, unknown>;

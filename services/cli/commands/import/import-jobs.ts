@@ -1,18 +1,18 @@
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import { groupForm } from '../../../../shared/job/job-names.js';
-import { counted } from '../../../../shared/text/counted.js';
-import { systemClock } from '../../../../shared/time/clock.js';
-import type { ClientHandler } from '../../command.js';
-import { maxDefinitionsMiB } from '../../job-input/yaml/read-entries.js';
-import { parseTime } from '../../options/parse-time.js';
-import { formatRows } from '../../output/columns.js';
-import type { Output } from '../../output/output.js';
-import { UsageError } from '../../usage-error.js';
-import { yamlOf } from '../../../../shared/definitions/yaml-text.js';
-import { writeDefinitionFiles } from '../definitions/out-dir.js';
-import { checkEntries } from './check-entries.js';
-import { type Entry, type ImportContext, oneLine, zoneOption } from './entry.js';
-import type { importJobsOptions } from './options.js';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import { groupForm } from '../../../../shared/job/job-names.ts';
+import { counted } from '../../../../shared/text/counted.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
+import type { ClientHandler } from '../../command.ts';
+import { maxDefinitionsMiB } from '../../job-input/yaml/read-entries.ts';
+import { parseTime } from '../../options/parse-time.ts';
+import { formatRows } from '../../output/columns.ts';
+import type { Output } from '../../output/output.ts';
+import { UsageError } from '../../usage-error.ts';
+import { yamlOf } from '../../../../shared/definitions/yaml-text.ts';
+import { writeDefinitionFiles } from '../definitions/out-dir.ts';
+import { checkEntries } from './check-entries.ts';
+import { type Entry, type ImportContext, oneLine, zoneOption } from './entry.ts';
+import type { importJobsOptions } from './options.ts';
 
 /** Reads the files of one scheduler and maps its jobs. Throws UsageError. */
 export type Importer = (files: readonly string[], context: ImportContext) => Promise<Entry[]>;

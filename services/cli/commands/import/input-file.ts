@@ -1,5 +1,5 @@
-import { rereadable } from '../../job-input/lines.js';
-import { UsageError } from '../../usage-error.js';
+import { rereadable } from '../../job-input/lines.ts';
+import { UsageError } from '../../usage-error.ts';
 
 /** Lets `read` open a file, or standard input for `-`, as often as it needs. Adds the name to errors about a line. */
 export async function withInputFile<T>(file: string, read: (path: string, name: string) => Promise<T>): Promise<T> {

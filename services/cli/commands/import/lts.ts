@@ -1,7 +1,7 @@
-import { parseExactly } from '../../../../shared/text/exact-json.js';
-import { Entry, type ImportContext, LeftOut, timeOf } from './entry.js';
-import { readTables } from './tables/read-tables.js';
-import type { Row, TableSpec } from './tables/tables.js';
+import { parseExactly } from '../../../../shared/text/exact-json.ts';
+import { Entry, type ImportContext, LeftOut, timeOf } from './entry.ts';
+import { readTables } from './tables/read-tables.ts';
+import type { Row, TableSpec } from './tables/tables.ts';
 
 const tableOf = (name: string): TableSpec => ({
   name,

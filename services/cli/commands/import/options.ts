@@ -1,4 +1,4 @@
-import { bool, choice, int, list, path, text, verbatim } from '../../../../shared/config/kinds.js';
+import { bool, choice, int, list, path, text, verbatim } from '../../../../shared/config/kinds.ts';
 
 export const importJobsOptions = {
   zone: {

@@ -1,5 +1,5 @@
 import { createRequire } from 'node:module';
-import { LeftOut } from './entry.js';
+import { LeftOut } from './entry.ts';
 
 /** The part of the package java-deserialization that is used. It reads the stream as data, and runs nothing. */
 interface JavaParser {

@@ -1,7 +1,7 @@
-import { dayMs, monthLength } from '../../../../shared/schedule/civil-date.js';
-import { zoneOf } from '../../../../shared/schedule/zone.js';
-import { type Entry, LeftOut, lookUp, timeOf } from './entry.js';
-import type { Row, TableSpec } from './tables/tables.js';
+import { dayMs, monthLength } from '../../../../shared/schedule/civil-date.ts';
+import { zoneOf } from '../../../../shared/schedule/zone.ts';
+import { type Entry, LeftOut, lookUp, timeOf } from './entry.ts';
+import type { Row, TableSpec } from './tables/tables.ts';
 
 export const triggerKey = ['sched_name', 'trigger_group', 'trigger_name'];
 

@@ -1,9 +1,9 @@
-import { quoted } from '../../../../shared/errors/quoted.js';
-import { Entry, type ImportContext, LeftOut, timeOf, withoutTimes } from './entry.js';
-import { readJobData } from './quartz-job-data.js';
-import { detailTables, triggerKey, triggerKinds } from './quartz-triggers.js';
-import { readTables } from './tables/read-tables.js';
-import type { Row, TableSpec } from './tables/tables.js';
+import { quoted } from '../../../../shared/errors/quoted.ts';
+import { Entry, type ImportContext, LeftOut, timeOf, withoutTimes } from './entry.ts';
+import { readJobData } from './quartz-job-data.ts';
+import { detailTables, triggerKey, triggerKinds } from './quartz-triggers.ts';
+import { readTables } from './tables/read-tables.ts';
+import type { Row, TableSpec } from './tables/tables.ts';
 
 const triggersTable: TableSpec = {
   name: 'triggers',

@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { quoted } from '../../../../shared/errors/quoted.js';
-import { UsageError } from '../../usage-error.js';
+import { quoted } from '../../../../shared/errors/quoted.ts';
+import { UsageError } from '../../usage-error.ts';
 
 /** A setting of Spring Boot: the parts of its name as they are written, and its value. */
 export type Setting = [path: string[], value: string];

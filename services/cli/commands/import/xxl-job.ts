@@ -1,7 +1,7 @@
-import { quoted } from '../../../../shared/errors/quoted.js';
-import { Entry, type FileJob, type ImportContext, LeftOut, lookUp, timeOf, titleOf, withoutTimes } from './entry.js';
-import { readTables } from './tables/read-tables.js';
-import type { Row, TableSpec } from './tables/tables.js';
+import { quoted } from '../../../../shared/errors/quoted.ts';
+import { Entry, type FileJob, type ImportContext, LeftOut, lookUp, timeOf, titleOf, withoutTimes } from './entry.ts';
+import { readTables } from './tables/read-tables.ts';
+import type { Row, TableSpec } from './tables/tables.ts';
 
 const jobsTable: TableSpec = {
   name: 'xxl_job_info',

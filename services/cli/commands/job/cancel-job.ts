@@ -1,13 +1,13 @@
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { CancelJobResponse__Output } from '../../../../shared/grpc/generated/lts/v1/CancelJobResponse.js';
-import type { ClientHandler } from '../../command.js';
-import type { cancelOptions } from './options.js';
-import type { ExitName } from '../../exit-codes.js';
-import { hasEnded, type InstanceName, instanceName, readInstance, stateOf } from '../../runs/instances.js';
-import { cancelMatching, hasFilter } from './cancel-matching.js';
-import { type Output, shortName } from '../../output/output.js';
-import type { Target } from '../../target.js';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { CancelJobResponse__Output } from '../../../../shared/grpc/generated/lts/v1/CancelJobResponse.ts';
+import type { ClientHandler } from '../../command.ts';
+import type { cancelOptions } from './options.ts';
+import type { ExitName } from '../../exit-codes.ts';
+import { hasEnded, type InstanceName, instanceName, readInstance, stateOf } from '../../runs/instances.ts';
+import { cancelMatching, hasFilter } from './cancel-matching.ts';
+import { type Output, shortName } from '../../output/output.ts';
+import type { Target } from '../../target.ts';
 
 /** lts job cancel: cancels waiting jobs at once and asks the workers of running ones to stop. */
 export const cancelJob: ClientHandler<ValuesOf<typeof cancelOptions>> = async (call) => {

@@ -1,7 +1,7 @@
-import type { CancelJobsRequest } from '../../../../shared/grpc/generated/lts/v1/CancelJobsRequest.js';
-import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
-import type { Page, PageRequest } from '../../output/print-pages.js';
-import type { Target } from '../../target.js';
+import type { CancelJobsRequest } from '../../../../shared/grpc/generated/lts/v1/CancelJobsRequest.ts';
+import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.ts';
+import type { Page, PageRequest } from '../../output/print-pages.ts';
+import type { Target } from '../../target.ts';
 
 /**
  * Cancels one page of the matching runs of a task, each by its id. A filter by task in CancelJobs would make an older

@@ -1,7 +1,7 @@
-import { type ArgumentSpec, command, type CommandSet } from '../../command.js';
-import { waitMeanings } from '../../exit-codes.js';
-import { submitOptions } from '../../job-input/submit-options.js';
-import { runOptions } from '../../options/common-options.js';
+import { type ArgumentSpec, command, type CommandSet } from '../../command.ts';
+import { waitMeanings } from '../../exit-codes.ts';
+import { submitOptions } from '../../job-input/submit-options.ts';
+import { runOptions } from '../../options/common-options.ts';
 import {
   cancelOptions,
   eraseOptions,
@@ -11,8 +11,8 @@ import {
   runNowOptions,
   messageOptions,
   signalOptions,
-} from './options.js';
-import { jobHeadings, retryHeadings } from '../../help/headings.js';
+} from './options.ts';
+import { jobHeadings, retryHeadings } from '../../help/headings.ts';
 
 const instanceId: ArgumentSpec = {
   name: 'instance-id',
@@ -45,7 +45,7 @@ export const jobCommands: CommandSet = {
         refused:
           'The server refused a job, for example because of a value, a full disk or a full backlog. With --fail-on-duplicate, a job may have been a duplicate.',
       },
-      handler: async () => (await import('./submit-job.js')).submitJob,
+      handler: async () => (await import('./submit-job.ts')).submitJob,
     }),
     command({
       path: ['job', 'get'],
@@ -54,7 +54,7 @@ export const jobCommands: CommandSet = {
       options: runOptions,
       examples: ['lts job get --task-id hello --group demo'],
       exits: ['notFound'],
-      handler: async () => (await import('./get-job.js')).getJob,
+      handler: async () => (await import('./get-job.ts')).getJob,
     }),
     command({
       path: ['job', 'list'],
@@ -63,7 +63,7 @@ export const jobCommands: CommandSet = {
       options: listJobsOptions,
       examples: ['lts job list --group demo --state READY,EXECUTING'],
       exits: [],
-      handler: async () => (await import('./list-jobs.js')).listJobs,
+      handler: async () => (await import('./list-jobs.ts')).listJobs,
     }),
     command({
       path: ['job', 'cancel'],
@@ -77,7 +77,7 @@ export const jobCommands: CommandSet = {
         'lts job cancel --group demo --type report --state WAITING,READY --dry-run',
       ],
       exits: ['notFound'],
-      handler: async () => (await import('./cancel-job.js')).cancelJob,
+      handler: async () => (await import('./cancel-job.ts')).cancelJob,
     }),
     command({
       path: ['job', 'retry'],
@@ -95,7 +95,7 @@ export const jobCommands: CommandSet = {
         ...waitMeanings,
         refused: 'A job was not run again. The output says why.',
       },
-      handler: async () => (await import('./retry-jobs.js')).retryJobs,
+      handler: async () => (await import('./retry-jobs.ts')).retryJobs,
     }),
     command({
       path: ['job', 'erase'],
@@ -109,7 +109,7 @@ export const jobCommands: CommandSet = {
       ],
       exits: ['notFound'],
       exitMeanings: { refused: 'The server refused the request, or runs were spared for work that has not ended.' },
-      handler: async () => (await import('./erase-jobs.js')).eraseJobs,
+      handler: async () => (await import('./erase-jobs.ts')).eraseJobs,
     }),
     command({
       path: ['job', 'run-now'],
@@ -122,7 +122,7 @@ export const jobCommands: CommandSet = {
         'lts job run-now --group demo --in-backoff --dry-run',
       ],
       exits: ['notFound'],
-      handler: async () => (await import('./run-now.js')).runNow,
+      handler: async () => (await import('./run-now.ts')).runNow,
     }),
     command({
       path: ['job', 'signal'],
@@ -135,7 +135,7 @@ export const jobCommands: CommandSet = {
         'lts job signal --task-id order-7 --group shop paid --value \'{"amount":120}\'',
       ],
       exits: ['notFound'],
-      handler: async () => (await import('./signal-job.js')).signalJob,
+      handler: async () => (await import('./signal-job.ts')).signalJob,
     }),
     command({
       path: ['job', 'message'],
@@ -145,7 +145,7 @@ export const jobCommands: CommandSet = {
       options: messageOptions,
       examples: ['lts job message --task-id cart-7 --group shop item --value tea --message-id click-1'],
       exits: ['notFound'],
-      handler: async () => (await import('./signal-job.js')).sendMessage,
+      handler: async () => (await import('./signal-job.ts')).sendMessage,
     }),
     command({
       path: ['job', 'logs'],
@@ -155,7 +155,7 @@ export const jobCommands: CommandSet = {
       options: logsOptions,
       examples: ['lts job logs --task-id hello --group demo --follow'],
       exits: ['notFound'],
-      handler: async () => (await import('./show-logs.js')).showLogs,
+      handler: async () => (await import('./show-logs.ts')).showLogs,
     }),
     command({
       path: ['job', 'explain'],
@@ -164,7 +164,7 @@ export const jobCommands: CommandSet = {
       options: runOptions,
       examples: ['lts job explain --task-id hello --group demo'],
       exits: ['notFound'],
-      handler: async () => (await import('./explain-job.js')).explainJob,
+      handler: async () => (await import('./explain-job.ts')).explainJob,
     }),
   ],
 };

@@ -1,17 +1,17 @@
-import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
-import type { RunMessage__Output } from '../../../../shared/grpc/generated/lts/v1/RunMessage.js';
-import { unreadMessages } from '../../../../shared/workflow/unread-messages.js';
-import { wholeJournal } from '../../../../shared/workflow/journal-chunks.js';
-import type { Wait__Output } from '../../../../shared/grpc/generated/lts/v1/Wait.js';
-import { decisionSignal, readDecision } from '../../../../shared/job/run-state.js';
-import { detailOfEntry, type JournalEntry, readJournal, stateOfEntry } from '../../../../shared/workflow/journal.js';
-import type { ListedStep } from '../../../../shared/workflow/list-steps.js';
-import { withItemSteps } from '../../../../shared/workflow/step-items.js';
-import { describeWait } from '../../output/describe-work.js';
-import { formatRecord, formatTime } from '../../output/output.js';
-import { readInstance } from '../../runs/instances.js';
-import type { Target } from '../../target.js';
-import { shellWord } from '../../../../shared/text/shell-word.js';
+import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.ts';
+import type { RunMessage__Output } from '../../../../shared/grpc/generated/lts/v1/RunMessage.ts';
+import { unreadMessages } from '../../../../shared/workflow/unread-messages.ts';
+import { wholeJournal } from '../../../../shared/workflow/journal-chunks.ts';
+import type { Wait__Output } from '../../../../shared/grpc/generated/lts/v1/Wait.ts';
+import { decisionSignal, readDecision } from '../../../../shared/job/run-state.ts';
+import { detailOfEntry, type JournalEntry, readJournal, stateOfEntry } from '../../../../shared/workflow/journal.ts';
+import type { ListedStep } from '../../../../shared/workflow/list-steps.ts';
+import { withItemSteps } from '../../../../shared/workflow/step-items.ts';
+import { describeWait } from '../../output/describe-work.ts';
+import { formatRecord, formatTime } from '../../output/output.ts';
+import { readInstance } from '../../runs/instances.ts';
+import type { Target } from '../../target.ts';
+import { shellWord } from '../../../../shared/text/shell-word.ts';
 
 type Entry = [name: string, value: string];
 

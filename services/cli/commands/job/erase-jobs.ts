@@ -1,17 +1,17 @@
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import { liveStates } from '../../../../shared/job/run-states.js';
-import type { ErasedJob__Output } from '../../../../shared/grpc/generated/lts/v1/ErasedJob.js';
-import type { EraseJobsRequest } from '../../../../shared/grpc/generated/lts/v1/EraseJobsRequest.js';
-import { counted } from '../../../../shared/text/counted.js';
-import { systemClock } from '../../../../shared/time/clock.js';
-import type { ClientCall, ClientHandler } from '../../command.js';
-import { parsePeriod } from '../../options/parse-time.js';
-import { refuseRepeats } from '../../options/repeated-flags.js';
-import type { Column } from '../../output/columns.js';
-import { printPages } from '../../output/print-pages.js';
-import { readInstance, stateOf, withJobIdentityOnly } from '../../runs/instances.js';
-import { UsageError } from '../../usage-error.js';
-import type { eraseOptions } from './options.js';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import { liveStates } from '../../../../shared/job/run-states.ts';
+import type { ErasedJob__Output } from '../../../../shared/grpc/generated/lts/v1/ErasedJob.ts';
+import type { EraseJobsRequest } from '../../../../shared/grpc/generated/lts/v1/EraseJobsRequest.ts';
+import { counted } from '../../../../shared/text/counted.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
+import type { ClientCall, ClientHandler } from '../../command.ts';
+import { parsePeriod } from '../../options/parse-time.ts';
+import { refuseRepeats } from '../../options/repeated-flags.ts';
+import type { Column } from '../../output/columns.ts';
+import { printPages } from '../../output/print-pages.ts';
+import { readInstance, stateOf, withJobIdentityOnly } from '../../runs/instances.ts';
+import { UsageError } from '../../usage-error.ts';
+import type { eraseOptions } from './options.ts';
 
 type EraseOptions = ValuesOf<typeof eraseOptions>;
 

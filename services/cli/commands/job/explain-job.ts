@@ -1,12 +1,12 @@
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
-import type { WaitCause__Output } from '../../../../shared/grpc/generated/lts/v1/WaitCause.js';
-import type { ClientHandler } from '../../command.js';
-import type { runOptions } from '../../options/common-options.js';
-import { hasEnded, instanceName, readInstance, stateOf } from '../../runs/instances.js';
-import { formatRows } from '../../output/columns.js';
-import { formatTime, shortName } from '../../output/output.js';
-import type { Target } from '../../target.js';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.ts';
+import type { WaitCause__Output } from '../../../../shared/grpc/generated/lts/v1/WaitCause.ts';
+import type { ClientHandler } from '../../command.ts';
+import type { runOptions } from '../../options/common-options.ts';
+import { hasEnded, instanceName, readInstance, stateOf } from '../../runs/instances.ts';
+import { formatRows } from '../../output/columns.ts';
+import { formatTime, shortName } from '../../output/output.ts';
+import type { Target } from '../../target.ts';
 
 /** lts job explain: shows why a job does not run. */
 export const explainJob: ClientHandler<ValuesOf<typeof runOptions>> = async ({ args, options, target, output }) => {

@@ -1,9 +1,9 @@
-import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
-import type { InstanceState } from '../../../../shared/grpc/generated/lts/v1/InstanceState.js';
-import type { ListInstancesResponse__Output } from '../../../../shared/grpc/generated/lts/v1/ListInstancesResponse.js';
-import { formatRows } from '../../output/columns.js';
-import { readAttempts, stateOf } from '../../runs/instances.js';
-import type { Target } from '../../target.js';
+import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.ts';
+import type { InstanceState } from '../../../../shared/grpc/generated/lts/v1/InstanceState.ts';
+import type { ListInstancesResponse__Output } from '../../../../shared/grpc/generated/lts/v1/ListInstancesResponse.ts';
+import { formatRows } from '../../output/columns.ts';
+import { readAttempts, stateOf } from '../../runs/instances.ts';
+import type { Target } from '../../target.ts';
 
 /** Maximum parts shown for a run. */
 const maxShownParts = 20;

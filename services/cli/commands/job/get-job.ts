@@ -1,12 +1,12 @@
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import type { Attempt__Output } from '../../../../shared/grpc/generated/lts/v1/Attempt.js';
-import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
-import { traceIdOf, traceOfJob } from '../../../../shared/trace/trace-context.js';
-import { roughDuration } from '../../../../shared/time/duration.js';
-import { type ListedStep, listSteps } from '../../../../shared/workflow/list-steps.js';
-import type { ClientHandler } from '../../command.js';
-import type { runOptions } from '../../options/common-options.js';
-import { describeWork } from '../../output/describe-work.js';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import type { Attempt__Output } from '../../../../shared/grpc/generated/lts/v1/Attempt.ts';
+import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.ts';
+import { traceIdOf, traceOfJob } from '../../../../shared/trace/trace-context.ts';
+import { roughDuration } from '../../../../shared/time/duration.ts';
+import { type ListedStep, listSteps } from '../../../../shared/workflow/list-steps.ts';
+import type { ClientHandler } from '../../command.ts';
+import type { runOptions } from '../../options/common-options.ts';
+import { describeWork } from '../../output/describe-work.ts';
 import {
   decisionText,
   describeWaitingSteps,
@@ -15,12 +15,12 @@ import {
   stateEntries,
   waitEntries,
   waitsOfSteps,
-} from './describe-waits.js';
-import { firstParts, partCountText } from './first-parts.js';
-import { failureOf, instanceName, periodOf, readAttempts, readInstance, stateOf } from '../../runs/instances.js';
-import { formatRows } from '../../output/columns.js';
-import { formatParams, formatRecord, formatTime, shortName } from '../../output/output.js';
-import { originalTaskId } from '../../../../shared/job/names/shown-task-id.js';
+} from './describe-waits.ts';
+import { firstParts, partCountText } from './first-parts.ts';
+import { failureOf, instanceName, periodOf, readAttempts, readInstance, stateOf } from '../../runs/instances.ts';
+import { formatRows } from '../../output/columns.ts';
+import { formatParams, formatRecord, formatTime, shortName } from '../../output/output.ts';
+import { originalTaskId } from '../../../../shared/job/names/shown-task-id.ts';
 
 /** lts job get: shows one run with its job and its attempts. */
 export const getJob: ClientHandler<ValuesOf<typeof runOptions>> = async ({ args, options, target, output }) => {

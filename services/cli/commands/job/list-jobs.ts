@@ -1,19 +1,19 @@
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import { withPartError } from '../../../../shared/problems/common-text.js';
-import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
-import type { InstanceState } from '../../../../shared/grpc/generated/lts/v1/InstanceState.js';
-import type { ListInstancesRequest } from '../../../../shared/grpc/generated/lts/v1/ListInstancesRequest.js';
-import { systemClock } from '../../../../shared/time/clock.js';
-import type { Column } from '../../output/columns.js';
-import type { ClientHandler } from '../../command.js';
-import type { listJobsOptions } from './options.js';
-import { durationOf, failureOf, periodOf, stateOf } from '../../runs/instances.js';
-import { groupFilter } from '../../options/group-filter.js';
-import { formatTime } from '../../output/output.js';
-import { parsePeriod } from '../../options/parse-time.js';
-import { printPages } from '../../output/print-pages.js';
-import { UsageError } from '../../usage-error.js';
-import { originalTaskId } from '../../../../shared/job/names/shown-task-id.js';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import { withPartError } from '../../../../shared/problems/common-text.ts';
+import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.ts';
+import type { InstanceState } from '../../../../shared/grpc/generated/lts/v1/InstanceState.ts';
+import type { ListInstancesRequest } from '../../../../shared/grpc/generated/lts/v1/ListInstancesRequest.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
+import type { Column } from '../../output/columns.ts';
+import type { ClientHandler } from '../../command.ts';
+import type { listJobsOptions } from './options.ts';
+import { durationOf, failureOf, periodOf, stateOf } from '../../runs/instances.ts';
+import { groupFilter } from '../../options/group-filter.ts';
+import { formatTime } from '../../output/output.ts';
+import { parsePeriod } from '../../options/parse-time.ts';
+import { printPages } from '../../output/print-pages.ts';
+import { UsageError } from '../../usage-error.ts';
+import { originalTaskId } from '../../../../shared/job/names/shown-task-id.ts';
 
 const maxMessageLength = 60;
 

@@ -1,6 +1,6 @@
-import { type ReadLine, RunLogReader } from '../../../../shared/log/run-log-reader.js';
-import { formatTime, type Output, shortName } from '../../output/output.js';
-import type { Target } from '../../target.js';
+import { type ReadLine, RunLogReader } from '../../../../shared/log/run-log-reader.ts';
+import { formatTime, type Output, shortName } from '../../output/output.ts';
+import type { Target } from '../../target.ts';
 
 /** Prints each log line once. */
 export class LogReader {

@@ -1,9 +1,9 @@
-import { bool, choice, duration, int, list, negatable, path, text, verbatim } from '../../../../shared/config/kinds.js';
-import { failureStates, finalStates, runStates } from '../../../../shared/job/run-states.js';
-import { causeOption, group, taskId, time, runOptions } from '../../options/common-options.js';
-import { groupsOption } from '../../options/group-filter.js';
-import { coverageOptions } from '../../options/coverage-options.js';
-import { stepOptions } from '../workflow/options.js';
+import { bool, choice, duration, int, list, negatable, path, text, verbatim } from '../../../../shared/config/kinds.ts';
+import { failureStates, finalStates, runStates } from '../../../../shared/job/run-states.ts';
+import { causeOption, group, taskId, time, runOptions } from '../../options/common-options.ts';
+import { groupsOption } from '../../options/group-filter.ts';
+import { coverageOptions } from '../../options/coverage-options.ts';
+import { stepOptions } from '../workflow/options.ts';
 
 export const listJobsOptions = {
   taskId: { ...taskId, description: 'Only this task.' },

@@ -1,14 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Server } from '@grpc/grpc-js';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { contract } from '../../../../shared/grpc/contract.js';
-import type { CancelJobsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/CancelJobsRequest.js';
-import type { Instance } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
-import type { RetryJobsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/RetryJobsRequest.js';
-import { createHandlers } from '../../../../shared/grpc/handlers.js';
-import { createServer, listen, shutDown } from '../../../../shared/grpc/listen.js';
-import { silentLogger } from '../../../../shared/log/logger.js';
-import { type Ended, lts } from '../../../../test/kit/lts.js';
+import { contract } from '../../../../shared/grpc/contract.ts';
+import type { CancelJobsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/CancelJobsRequest.ts';
+import type { Instance } from '../../../../shared/grpc/generated/lts/v1/Instance.ts';
+import type { RetryJobsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/RetryJobsRequest.ts';
+import { createHandlers } from '../../../../shared/grpc/handlers.ts';
+import { createServer, listen, shutDown } from '../../../../shared/grpc/listen.ts';
+import { silentLogger } from '../../../../shared/log/logger.ts';
+import { type Ended, lts } from '../../../../test/kit/lts.ts';
 
 let server: Server;
 let target: string;

@@ -1,15 +1,15 @@
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
-import { counted } from '../../../../shared/text/counted.js';
-import type { ClientCall } from '../../command.js';
-import type { ExitName } from '../../exit-codes.js';
-import { refuseRepeats } from '../../options/repeated-flags.js';
-import type { Column } from '../../output/columns.js';
-import { formatTime } from '../../output/output.js';
-import { printPages } from '../../output/print-pages.js';
-import { withJobIdentityOnly } from '../../runs/instances.js';
-import { UsageError } from '../../usage-error.js';
-import type { runNowOptions } from './options.js';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.ts';
+import { counted } from '../../../../shared/text/counted.ts';
+import type { ClientCall } from '../../command.ts';
+import type { ExitName } from '../../exit-codes.ts';
+import { refuseRepeats } from '../../options/repeated-flags.ts';
+import type { Column } from '../../output/columns.ts';
+import { formatTime } from '../../output/output.ts';
+import { printPages } from '../../output/print-pages.ts';
+import { withJobIdentityOnly } from '../../runs/instances.ts';
+import { UsageError } from '../../usage-error.ts';
+import type { runNowOptions } from './options.ts';
 
 const columns: readonly Column<Instance__Output>[] = [
   ['instance id', ({ instance_id: id }) => id],

@@ -1,10 +1,10 @@
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import type { ClientHandler } from '../../command.js';
-import type { runNowOptions } from './options.js';
-import { runBackoffsNow } from './run-backoffs-now.js';
-import { shortName } from '../../output/output.js';
-import { instanceName, readInstance } from '../../runs/instances.js';
-import { formatCauses } from './explain-job.js';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import type { ClientHandler } from '../../command.ts';
+import type { runNowOptions } from './options.ts';
+import { runBackoffsNow } from './run-backoffs-now.ts';
+import { shortName } from '../../output/output.ts';
+import { instanceName, readInstance } from '../../runs/instances.ts';
+import { formatCauses } from './explain-job.ts';
 
 /** lts job run-now: moves a waiting job to the front of its group. */
 export const runNow: ClientHandler<ValuesOf<typeof runNowOptions>> = async (call) => {

@@ -1,10 +1,10 @@
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import type { SignalJobRequest } from '../../../../shared/grpc/generated/lts/v1/SignalJobRequest.js';
-import { isId, newId } from '../../../../shared/ids.js';
-import type { ClientHandler } from '../../command.js';
-import { instanceName, readInstance } from '../../runs/instances.js';
-import { UsageError } from '../../usage-error.js';
-import type { messageOptions, signalOptions } from './options.js';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import type { SignalJobRequest } from '../../../../shared/grpc/generated/lts/v1/SignalJobRequest.ts';
+import { isId, newId } from '../../../../shared/ids.ts';
+import type { ClientHandler } from '../../command.ts';
+import { instanceName, readInstance } from '../../runs/instances.ts';
+import { UsageError } from '../../usage-error.ts';
+import type { messageOptions, signalOptions } from './options.ts';
 
 /** Returns the request of the command `lts job VERB`. */
 async function requestOf(

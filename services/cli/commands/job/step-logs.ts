@@ -1,11 +1,11 @@
-import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
-import { toLtsError } from '../../../../shared/errors/lts-error.js';
-import { proxiedStep, taskOfStep } from '../../../../shared/workflow/step-elsewhere.js';
-import { listSteps } from '../../../../shared/workflow/list-steps.js';
-import { LogReader } from './log-reader.js';
-import { hasEnded, readInstance } from '../../runs/instances.js';
-import { type Output } from '../../output/output.js';
-import type { Target } from '../../target.js';
+import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.ts';
+import { toLtsError } from '../../../../shared/errors/lts-error.ts';
+import { proxiedStep, taskOfStep } from '../../../../shared/workflow/step-elsewhere.ts';
+import { listSteps } from '../../../../shared/workflow/list-steps.ts';
+import { LogReader } from './log-reader.ts';
+import { hasEnded, readInstance } from '../../runs/instances.ts';
+import { type Output } from '../../output/output.ts';
+import type { Target } from '../../target.ts';
 
 /** Prints the logs of the steps of a workflow, at any depth and in any group, step by step. */
 export class StepLogs {

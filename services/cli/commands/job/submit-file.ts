@@ -1,19 +1,19 @@
-import type { SubmitResult__Output } from '../../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { flagOf } from '../../../../shared/config/settings.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { environmentTrace } from '../../../../shared/config/environment-trace.js';
-import { joinTrace } from '../../../../shared/trace/trace-context.js';
-import type { ClientCall } from '../../command.js';
-import { exitCodes, type ExitName } from '../../exit-codes.js';
-import { definedFields } from '../../job-input/defined-fields.js';
-import { batchesOf, checkFile } from '../../job-input/job-file.js';
-import type { SubmitOptions } from '../../job-input/job-from-options.js';
-import { rereadable } from '../../job-input/lines.js';
-import type { Output } from '../../output/output.js';
-import { exitOfResults, listSubmitted, printSubmitted, type Submitted } from './submit-results.js';
-import type { Target } from '../../target.js';
-import { UsageError } from '../../usage-error.js';
-import { refuseSchedule, waitForResults } from '../../runs/wait-for-results.js';
+import type { SubmitResult__Output } from '../../../../shared/grpc/generated/lts/v1/SubmitResult.ts';
+import { flagOf } from '../../../../shared/config/settings.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { environmentTrace } from '../../../../shared/config/environment-trace.ts';
+import { joinTrace } from '../../../../shared/trace/trace-context.ts';
+import type { ClientCall } from '../../command.ts';
+import { exitCodes, type ExitName } from '../../exit-codes.ts';
+import { definedFields } from '../../job-input/defined-fields.ts';
+import { batchesOf, checkFile } from '../../job-input/job-file.ts';
+import type { SubmitOptions } from '../../job-input/job-from-options.ts';
+import { rereadable } from '../../job-input/lines.ts';
+import type { Output } from '../../output/output.ts';
+import { exitOfResults, listSubmitted, printSubmitted, type Submitted } from './submit-results.ts';
+import type { Target } from '../../target.ts';
+import { UsageError } from '../../usage-error.ts';
+import { refuseSchedule, waitForResults } from '../../runs/wait-for-results.ts';
 
 /** lts job submit --file: reads the whole file before it sends anything, then prints the result of each line. */
 export async function submitFile(file: string, call: ClientCall<SubmitOptions>): Promise<ExitName> {

@@ -1,19 +1,19 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { SubmitResult__Output } from '../../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { isSchedule } from '../../../../shared/job/check-schedule.js';
-import { systemClock } from '../../../../shared/time/clock.js';
-import { environmentTrace } from '../../../../shared/config/environment-trace.js';
-import { joinTrace } from '../../../../shared/trace/trace-context.js';
-import { jobInNamespace } from '../../../../shared/namespace/groups.js';
-import type { ClientHandler } from '../../command.js';
-import { jobFromOptions, type SubmitOptions } from '../../job-input/job-from-options.js';
-import type { Output } from '../../output/output.js';
-import { exitOfResults, printSubmitted } from './submit-results.js';
-import type { Target } from '../../target.js';
-import { refuseSchedule, waitForResults } from '../../runs/wait-for-results.js';
-import { submitFile } from './submit-file.js';
-import { shellWord } from '../../../../shared/text/shell-word.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { SubmitResult__Output } from '../../../../shared/grpc/generated/lts/v1/SubmitResult.ts';
+import { isSchedule } from '../../../../shared/job/check-schedule.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
+import { environmentTrace } from '../../../../shared/config/environment-trace.ts';
+import { joinTrace } from '../../../../shared/trace/trace-context.ts';
+import { jobInNamespace } from '../../../../shared/namespace/groups.ts';
+import type { ClientHandler } from '../../command.ts';
+import { jobFromOptions, type SubmitOptions } from '../../job-input/job-from-options.ts';
+import type { Output } from '../../output/output.ts';
+import { exitOfResults, printSubmitted } from './submit-results.ts';
+import type { Target } from '../../target.ts';
+import { refuseSchedule, waitForResults } from '../../runs/wait-for-results.ts';
+import { submitFile } from './submit-file.ts';
+import { shellWord } from '../../../../shared/text/shell-word.ts';
 
 /** lts job submit: submits a job from options, or the jobs of a file. */
 export const submitJob: ClientHandler<SubmitOptions> = async (call) => {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { SubmitResult__Output } from '../../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { exitOfResults } from './submit-results.js';
+import type { SubmitResult__Output } from '../../../../shared/grpc/generated/lts/v1/SubmitResult.ts';
+import { exitOfResults } from './submit-results.ts';
 
 const results = (...outcomes: string[]): SubmitResult__Output[] =>
   outcomes.map((outcome) => ({ outcome: `SUBMIT_OUTCOME_${outcome}` }) as SubmitResult__Output);

@@ -1,8 +1,8 @@
-import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { SubmitResult__Output } from '../../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import type { Column } from '../../output/columns.js';
-import type { ExitName } from '../../exit-codes.js';
-import { type Output, shortName } from '../../output/output.js';
+import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { SubmitResult__Output } from '../../../../shared/grpc/generated/lts/v1/SubmitResult.ts';
+import type { Column } from '../../output/columns.ts';
+import type { ExitName } from '../../exit-codes.ts';
+import { type Output, shortName } from '../../output/output.ts';
 
 /** A job with its submit result. */
 export interface Submitted {

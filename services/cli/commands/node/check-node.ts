@@ -1,17 +1,17 @@
-import { formatAddress, parseAddress } from '../../../../shared/config/address.js';
-import { loadSettings } from '../../../../shared/config/load-settings.js';
-import type { SettingFields } from '../../../../shared/config/settings.js';
-import { connectionText } from '../../../../shared/errors/connection-text.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { readyService } from '../../../../shared/grpc/health.js';
-import { askHealth, type HealthAnswer } from '../../../../shared/grpc/health-client.js';
-import { type AskedProcess, askProcesses } from '../../../../shared/health-socket/ask-processes.js';
-import { socketFolder } from '../../../../shared/health-socket/socket-path.js';
-import { systemClock } from '../../../../shared/time/clock.js';
-import type { ClientHandler } from '../../command.js';
-import { processSettings } from '../../options/process-settings.js';
-import { serviceCommands } from '../service/commands.js';
-import { UsageError } from '../../usage-error.js';
+import { formatAddress, parseAddress } from '../../../../shared/config/address.ts';
+import { loadSettings } from '../../../../shared/config/load-settings.ts';
+import type { SettingFields } from '../../../../shared/config/settings.ts';
+import { connectionText } from '../../../../shared/errors/connection-text.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { readyService } from '../../../../shared/grpc/health.ts';
+import { askHealth, type HealthAnswer } from '../../../../shared/grpc/health-client.ts';
+import { type AskedProcess, askProcesses } from '../../../../shared/health-socket/ask-processes.ts';
+import { socketFolder } from '../../../../shared/health-socket/socket-path.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
+import type { ClientHandler } from '../../command.ts';
+import { processSettings } from '../../options/process-settings.ts';
+import { serviceCommands } from '../service/commands.ts';
+import { UsageError } from '../../usage-error.ts';
 
 interface CheckOptions {
   self: boolean;

@@ -1,5 +1,5 @@
-import { command, type CommandSet } from '../../command.js';
-import { checkOptions, listOptions } from './options.js';
+import { command, type CommandSet } from '../../command.ts';
+import { checkOptions, listOptions } from './options.ts';
 
 /** `lts node`: commands on trackers and workers. */
 export const nodeCommands: CommandSet = {
@@ -14,7 +14,7 @@ export const nodeCommands: CommandSet = {
       options: listOptions,
       examples: ['lts node list'],
       exits: [],
-      handler: async () => (await import('./list-nodes.js')).listNodes,
+      handler: async () => (await import('./list-nodes.ts')).listNodes,
     }),
     command({
       path: ['node', 'drain'],
@@ -24,7 +24,7 @@ export const nodeCommands: CommandSet = {
       options: {},
       examples: ['lts node drain tracker-2'],
       exits: ['notFound'],
-      handler: async () => (await import('./drain-node.js')).drainNode,
+      handler: async () => (await import('./drain-node.ts')).drainNode,
     }),
     command({
       path: ['node', 'undrain'],
@@ -33,7 +33,7 @@ export const nodeCommands: CommandSet = {
       options: {},
       examples: ['lts node undrain tracker-2'],
       exits: ['notFound'],
-      handler: async () => (await import('./drain-node.js')).undrainNode,
+      handler: async () => (await import('./drain-node.ts')).undrainNode,
     }),
     command({
       path: ['node', 'check'],
@@ -53,7 +53,7 @@ export const nodeCommands: CommandSet = {
         ok: 'Each checked node is healthy.',
         failed: 'A node is not healthy or does not answer, or the command failed.',
       },
-      handler: async () => (await import('./check-node.js')).checkNode,
+      handler: async () => (await import('./check-node.ts')).checkNode,
     }),
   ],
 };

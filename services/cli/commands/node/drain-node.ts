@@ -1,7 +1,7 @@
-import { isInNamespace } from '../../../../shared/namespace/names.js';
-import type { ClientHandler } from '../../command.js';
-import type { Target } from '../../target.js';
-import { UsageError } from '../../usage-error.js';
+import { isInNamespace } from '../../../../shared/namespace/names.ts';
+import type { ClientHandler } from '../../command.ts';
+import type { Target } from '../../target.ts';
+import { UsageError } from '../../usage-error.ts';
 
 /** lts node drain: stops giving work to a node. */
 export const drainNode: ClientHandler<object> = async ({ args, target, output }) => {

@@ -1,11 +1,11 @@
-import type { Node__Output } from '../../../../shared/grpc/generated/lts/v1/Node.js';
-import { tzdataDiffers } from '../../../../shared/schedule/tzdata.js';
-import type { ClientHandler } from '../../command.js';
-import { reportMissing } from '../../output/report-missing.js';
-import { formatTime, type Output, shortName } from '../../output/output.js';
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import type { listOptions } from './options.js';
-import { faultsOf } from './tracker-faults.js';
+import type { Node__Output } from '../../../../shared/grpc/generated/lts/v1/Node.ts';
+import { tzdataDiffers } from '../../../../shared/schedule/tzdata.ts';
+import type { ClientHandler } from '../../command.ts';
+import { reportMissing } from '../../output/report-missing.ts';
+import { formatTime, type Output, shortName } from '../../output/output.ts';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import type { listOptions } from './options.ts';
+import { faultsOf } from './tracker-faults.ts';
 
 /** Maximum clock offset from the store before a warning is printed. */
 const maxClockOffsetMs = 5_000;

@@ -1,4 +1,4 @@
-import { bool, path } from '../../../../shared/config/kinds.js';
+import { bool, path } from '../../../../shared/config/kinds.ts';
 
 export const checkOptions = {
   self: {

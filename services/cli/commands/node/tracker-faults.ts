@@ -1,4 +1,4 @@
-import type { TrackerHealth__Output } from '../../../../shared/grpc/generated/lts/v1/TrackerHealth.js';
+import type { TrackerHealth__Output } from '../../../../shared/grpc/generated/lts/v1/TrackerHealth.ts';
 
 /** Returns a sentence for each fault of a tracker. */
 export function faultsOf(health: TrackerHealth__Output | null | undefined): string[] {

@@ -1,6 +1,6 @@
-import { databaseSettings } from '../../../job-client/relay/config.js';
-import { command, type CommandSet } from '../../command.js';
-import { outboxResendOptions, outboxStatusOptions } from './options.js';
+import { databaseSettings } from '../../../job-client/relay/config.ts';
+import { command, type CommandSet } from '../../command.ts';
+import { outboxResendOptions, outboxStatusOptions } from './options.ts';
 
 /** `lts outbox`: commands on the table of jobs in an application's database. Only `retire` calls a server. */
 export const outboxCommands: CommandSet = {
@@ -14,7 +14,7 @@ export const outboxCommands: CommandSet = {
       examples: ['lts outbox schema postgres'],
       exits: [],
       hasCallExits: false,
-      handler: async () => (await import('./outbox.js')).printSchema,
+      handler: async () => (await import('./outbox.ts')).printSchema,
     }),
     command({
       path: ['outbox', 'status'],
@@ -28,7 +28,7 @@ export const outboxCommands: CommandSet = {
         refused: 'The database has no table lts_submit, or its URL or password file cannot be used.',
         unavailable: 'The database could not be reached, or a statement failed.',
       },
-      handler: async () => (await import('./outbox.js')).showStatus,
+      handler: async () => (await import('./outbox.ts')).showStatus,
     }),
     command({
       path: ['outbox', 'resend'],
@@ -51,7 +51,7 @@ export const outboxCommands: CommandSet = {
           'A row needs --new-ids, the database has no table lts_submit, or its URL or password file cannot be used.',
         unavailable: 'The database could not be reached, or a statement failed.',
       },
-      handler: async () => (await import('./outbox.js')).resendRows,
+      handler: async () => (await import('./outbox.ts')).resendRows,
     }),
     command({
       path: ['outbox', 'move'],
@@ -65,7 +65,7 @@ export const outboxCommands: CommandSet = {
         refused: 'The database has no table lts_submit, or its URL or password file cannot be used.',
         unavailable: 'The database could not be reached, or a statement failed.',
       },
-      handler: async () => (await import('./outbox.js')).moveRows,
+      handler: async () => (await import('./outbox.ts')).moveRows,
     }),
     command({
       path: ['outbox', 'retire'],
@@ -74,7 +74,7 @@ export const outboxCommands: CommandSet = {
       options: {},
       examples: ['lts outbox retire db:5432/shop'],
       exits: ['notFound'],
-      handler: async () => (await import('./retire-outbox.js')).retireOutbox,
+      handler: async () => (await import('./retire-outbox.ts')).retireOutbox,
     }),
   ],
 };

@@ -1,5 +1,5 @@
-import { bool, int } from '../../../../shared/config/kinds.js';
-import { databaseSettings } from '../../../job-client/relay/config.js';
+import { bool, int } from '../../../../shared/config/kinds.ts';
+import { databaseSettings } from '../../../job-client/relay/config.ts';
 
 export const outboxStatusOptions = {
   ...databaseSettings,

@@ -1,6 +1,6 @@
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import { counted } from '../../../../shared/text/counted.js';
-import { type databaseSettings, dialectsByName } from '../../../job-client/relay/config.js';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import { counted } from '../../../../shared/text/counted.ts';
+import { type databaseSettings, dialectsByName } from '../../../job-client/relay/config.ts';
 import {
   countOldRows,
   countRows,
@@ -13,12 +13,12 @@ import {
   type RefusedTableRow,
   resendRow,
   submitSchema,
-} from '../../../job-client/relay/index.js';
-import type { ClientHandler } from '../../command.js';
-import type { ExitName } from '../../exit-codes.js';
-import { formatTime } from '../../output/output.js';
-import { UsageError } from '../../usage-error.js';
-import type { outboxResendOptions, outboxStatusOptions } from './options.js';
+} from '../../../job-client/relay/index.ts';
+import type { ClientHandler } from '../../command.ts';
+import type { ExitName } from '../../exit-codes.ts';
+import { formatTime } from '../../output/output.ts';
+import { UsageError } from '../../usage-error.ts';
+import type { outboxResendOptions, outboxStatusOptions } from './options.ts';
 
 /** lts outbox schema: prints the SQL for a migration. */
 export const printSchema: ClientHandler<object> = async ({ args: [name = ''], output }) => {

@@ -1,4 +1,4 @@
-import type { ClientHandler } from '../../command.js';
+import type { ClientHandler } from '../../command.ts';
 
 /** lts outbox retire: lets the trackers forget an outbox. */
 export const retireOutbox: ClientHandler<object> = async ({ args: [name = ''], target, output }) => {

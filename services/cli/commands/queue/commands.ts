@@ -1,4 +1,4 @@
-import { command, type CommandSet } from '../../command.js';
+import { command, type CommandSet } from '../../command.ts';
 import {
   keyLimitOptions,
   keyListOptions,
@@ -6,7 +6,7 @@ import {
   pauseOptions,
   queueOptions,
   resumeOptions,
-} from './options.js';
+} from './options.ts';
 
 const groupArgument = { name: 'group', required: true, description: 'Group that has the key.' };
 const keyArguments = [
@@ -29,7 +29,7 @@ export const queueCommands: CommandSet = {
       options: queueOptions,
       examples: ['lts queue list'],
       exits: [],
-      handler: async () => (await import('./list-queues.js')).listQueues,
+      handler: async () => (await import('./list-queues.ts')).listQueues,
     }),
     command({
       path: ['queue', 'limit'],
@@ -42,7 +42,7 @@ export const queueCommands: CommandSet = {
         'lts queue limit demo --key-max-running 2 --key-starts-per-second 10',
       ],
       exits: [],
-      handler: async () => (await import('./limit-queue.js')).limitQueue,
+      handler: async () => (await import('./limit-queue.ts')).limitQueue,
     }),
     command({
       path: ['queue', 'pause'],
@@ -52,7 +52,7 @@ export const queueCommands: CommandSet = {
       options: pauseOptions,
       examples: ['lts queue pause demo', 'lts queue pause --all --for 30m'],
       exits: [],
-      handler: async () => (await import('./pause-queue.js')).pauseQueue,
+      handler: async () => (await import('./pause-queue.ts')).pauseQueue,
     }),
     command({
       path: ['queue', 'resume'],
@@ -61,7 +61,7 @@ export const queueCommands: CommandSet = {
       options: resumeOptions,
       examples: ['lts queue resume demo'],
       exits: [],
-      handler: async () => (await import('./pause-queue.js')).resumeQueue,
+      handler: async () => (await import('./pause-queue.ts')).resumeQueue,
     }),
     command({
       path: ['key', 'list'],
@@ -71,7 +71,7 @@ export const queueCommands: CommandSet = {
       options: keyListOptions,
       examples: ['lts key list demo'],
       exits: [],
-      handler: async () => (await import('./keys.js')).listKeys,
+      handler: async () => (await import('./keys.ts')).listKeys,
     }),
     command({
       path: ['key', 'limit'],
@@ -81,7 +81,7 @@ export const queueCommands: CommandSet = {
       options: keyLimitOptions,
       examples: ['lts key limit demo acme --max-running 50', 'lts key limit demo acme --clear'],
       exits: [],
-      handler: async () => (await import('./keys.js')).limitKey,
+      handler: async () => (await import('./keys.ts')).limitKey,
     }),
     command({
       path: ['key', 'pause'],
@@ -91,7 +91,7 @@ export const queueCommands: CommandSet = {
       options: {},
       examples: ['lts key pause demo acme'],
       exits: [],
-      handler: async () => (await import('./keys.js')).pauseKey(true),
+      handler: async () => (await import('./keys.ts')).pauseKey(true),
     }),
     command({
       path: ['key', 'resume'],
@@ -100,7 +100,7 @@ export const queueCommands: CommandSet = {
       options: {},
       examples: ['lts key resume demo acme'],
       exits: [],
-      handler: async () => (await import('./keys.js')).pauseKey(false),
+      handler: async () => (await import('./keys.ts')).pauseKey(false),
     }),
   ],
 };

@@ -1,13 +1,13 @@
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import type { Key__Output } from '../../../../shared/grpc/generated/lts/v1/Key.js';
-import type { KeyLimits } from '../../../../shared/grpc/generated/lts/v1/KeyLimits.js';
-import { requiredKeyCheck } from '../../../../shared/job/job-names.js';
-import { maxCountedKeyRuns } from '../../../../shared/job/limit-fields.js';
-import type { ClientHandler } from '../../command.js';
-import type { Output } from '../../output/output.js';
-import type { Target } from '../../target.js';
-import { formatLimits, limitFields } from './limit-text.js';
-import type { keyLimitOptions, keyListOptions } from './options.js';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import type { Key__Output } from '../../../../shared/grpc/generated/lts/v1/Key.ts';
+import type { KeyLimits } from '../../../../shared/grpc/generated/lts/v1/KeyLimits.ts';
+import { requiredKeyCheck } from '../../../../shared/job/job-names.ts';
+import { maxCountedKeyRuns } from '../../../../shared/job/limit-fields.ts';
+import type { ClientHandler } from '../../command.ts';
+import type { Output } from '../../output/output.ts';
+import type { Target } from '../../target.ts';
+import { formatLimits, limitFields } from './limit-text.ts';
+import type { keyLimitOptions, keyListOptions } from './options.ts';
 
 /** lts key list: shows keys of a group with their jobs and limits. */
 export const listKeys: ClientHandler<ValuesOf<typeof keyListOptions>> = async ({ args, options, target, output }) => {

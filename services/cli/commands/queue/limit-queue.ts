@@ -1,12 +1,12 @@
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { GroupLimits, GroupLimits__Output } from '../../../../shared/grpc/generated/lts/v1/GroupLimits.js';
-import { inNamespace } from '../../../../shared/namespace/names.js';
-import type { ClientHandler } from '../../command.js';
-import { limitFields, retentionRows } from './limit-text.js';
-import type { queueLimitOptions } from './options.js';
-import { formatRecord, type Output } from '../../output/output.js';
-import type { Target } from '../../target.js';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { GroupLimits, GroupLimits__Output } from '../../../../shared/grpc/generated/lts/v1/GroupLimits.ts';
+import { inNamespace } from '../../../../shared/namespace/names.ts';
+import type { ClientHandler } from '../../command.ts';
+import { limitFields, retentionRows } from './limit-text.ts';
+import type { queueLimitOptions } from './options.ts';
+import { formatRecord, type Output } from '../../output/output.ts';
+import type { Target } from '../../target.ts';
 
 /** lts queue limit: sets or removes limits of a group. Without options it shows the present ones. */
 export const limitQueue: ClientHandler<ValuesOf<typeof queueLimitOptions>> = async ({

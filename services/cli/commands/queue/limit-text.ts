@@ -1,7 +1,7 @@
-import type { GroupLimits__Output } from '../../../../shared/grpc/generated/lts/v1/GroupLimits.js';
-import type { KeyLimits__Output } from '../../../../shared/grpc/generated/lts/v1/KeyLimits.js';
-import { noLimit } from '../../../../shared/job/limit-fields.js';
-import { formatDuration } from '../../../../shared/time/duration.js';
+import type { GroupLimits__Output } from '../../../../shared/grpc/generated/lts/v1/GroupLimits.ts';
+import type { KeyLimits__Output } from '../../../../shared/grpc/generated/lts/v1/KeyLimits.ts';
+import { noLimit } from '../../../../shared/job/limit-fields.ts';
+import { formatDuration } from '../../../../shared/time/duration.ts';
 
 /** Describes the limits of a group or a key in one cell. */
 export function formatLimits(limits: (GroupLimits__Output & KeyLimits__Output) | null): string {

@@ -1,9 +1,9 @@
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import type { ClientHandler } from '../../command.js';
-import { formatLimits } from './limit-text.js';
-import type { queueOptions } from './options.js';
-import { reportMissing } from '../../output/report-missing.js';
-import { formatTime } from '../../output/output.js';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import type { ClientHandler } from '../../command.ts';
+import { formatLimits } from './limit-text.ts';
+import type { queueOptions } from './options.ts';
+import { reportMissing } from '../../output/report-missing.ts';
+import { formatTime } from '../../output/output.ts';
 
 /** lts queue list: counts waiting, ready and running jobs and undelivered results per group. */
 export const listQueues: ClientHandler<ValuesOf<typeof queueOptions>> = async ({ options, target, output }) => {

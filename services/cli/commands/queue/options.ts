@@ -1,12 +1,12 @@
-import { bool, decimal, duration, int, negatable, orNone, verbatim } from '../../../../shared/config/kinds.js';
+import { bool, decimal, duration, int, negatable, orNone, verbatim } from '../../../../shared/config/kinds.ts';
 import {
   maxGroupRate,
   maxKeyRate,
   maxRunningLimit,
   minRate,
   retentionRange,
-} from '../../../../shared/job/limit-fields.js';
-import { group, limitKeyText } from '../../options/common-options.js';
+} from '../../../../shared/job/limit-fields.ts';
+import { group, limitKeyText } from '../../options/common-options.ts';
 
 export const queueOptions = { group: { ...group, description: 'Only this group.' } } as const;
 

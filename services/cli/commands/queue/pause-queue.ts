@@ -1,14 +1,14 @@
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { Queue__Output } from '../../../../shared/grpc/generated/lts/v1/Queue.js';
-import type { SetGroupLimitsRequest } from '../../../../shared/grpc/generated/lts/v1/SetGroupLimitsRequest.js';
-import { inNamespace } from '../../../../shared/namespace/names.js';
-import type { Target } from '../../target.js';
-import { UsageError } from '../../usage-error.js';
-import type { ClientCall, ClientHandler } from '../../command.js';
-import { formatTime } from '../../output/output.js';
-import { printLimits } from './limit-queue.js';
-import type { pauseOptions, resumeOptions } from './options.js';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { Queue__Output } from '../../../../shared/grpc/generated/lts/v1/Queue.ts';
+import type { SetGroupLimitsRequest } from '../../../../shared/grpc/generated/lts/v1/SetGroupLimitsRequest.ts';
+import { inNamespace } from '../../../../shared/namespace/names.ts';
+import type { Target } from '../../target.ts';
+import { UsageError } from '../../usage-error.ts';
+import type { ClientCall, ClientHandler } from '../../command.ts';
+import { formatTime } from '../../output/output.ts';
+import { printLimits } from './limit-queue.ts';
+import type { pauseOptions, resumeOptions } from './options.ts';
 
 type Call = ClientCall<{ all: boolean }>;
 

@@ -1,6 +1,6 @@
-import type { ListSchedulesRequest } from '../../../../shared/grpc/generated/lts/v1/ListSchedulesRequest.js';
-import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.js';
-import type { Target } from '../../target.js';
+import type { ListSchedulesRequest } from '../../../../shared/grpc/generated/lts/v1/ListSchedulesRequest.ts';
+import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.ts';
+import type { Target } from '../../target.ts';
 
 const pageSize = 1_000;
 

@@ -1,6 +1,6 @@
-import { command, type CommandSet } from '../../command.js';
-import { waitMeanings } from '../../exit-codes.js';
-import { selectorOptions } from '../../options/common-options.js';
+import { command, type CommandSet } from '../../command.ts';
+import { waitMeanings } from '../../exit-codes.ts';
+import { selectorOptions } from '../../options/common-options.ts';
 import {
   backfillOptions,
   dismissOptions,
@@ -10,8 +10,8 @@ import {
   skipOptions,
   triggerOptions,
   updateOptions,
-} from './options.js';
-import { jobHeadings } from '../../help/headings.js';
+} from './options.ts';
+import { jobHeadings } from '../../help/headings.ts';
 
 /** `lts schedule`: commands on schedules and their fire times. */
 export const scheduleCommands: CommandSet = {
@@ -27,7 +27,7 @@ export const scheduleCommands: CommandSet = {
       options: listSchedulesOptions,
       examples: ['lts schedule list --group demo --state SUSPENDED'],
       exits: [],
-      handler: async () => (await import('./list-schedules.js')).listSchedules,
+      handler: async () => (await import('./list-schedules.ts')).listSchedules,
     }),
     command({
       path: ['schedule', 'get'],
@@ -36,7 +36,7 @@ export const scheduleCommands: CommandSet = {
       options: selectorOptions,
       examples: ['lts schedule get --task-id report --group demo'],
       exits: ['notFound'],
-      handler: async () => (await import('./get-schedule.js')).getSchedule,
+      handler: async () => (await import('./get-schedule.ts')).getSchedule,
     }),
     command({
       path: ['schedule', 'update'],
@@ -50,7 +50,7 @@ export const scheduleCommands: CommandSet = {
         'lts schedule update --task-id report --group demo --max-retry-times 3 --clear zone,param',
       ],
       exits: ['notFound'],
-      handler: async () => (await import('./update-schedule.js')).updateSchedule,
+      handler: async () => (await import('./update-schedule.ts')).updateSchedule,
     }),
     command({
       path: ['schedule', 'suspend'],
@@ -60,7 +60,7 @@ export const scheduleCommands: CommandSet = {
       options: selectorOptions,
       examples: ['lts schedule suspend --task-id report --group demo'],
       exits: ['notFound'],
-      handler: async () => (await import('./get-schedule.js')).suspendSchedule,
+      handler: async () => (await import('./get-schedule.ts')).suspendSchedule,
     }),
     command({
       path: ['schedule', 'resume'],
@@ -69,7 +69,7 @@ export const scheduleCommands: CommandSet = {
       options: selectorOptions,
       examples: ['lts schedule resume --task-id report --group demo'],
       exits: ['notFound'],
-      handler: async () => (await import('./get-schedule.js')).resumeSchedule,
+      handler: async () => (await import('./get-schedule.ts')).resumeSchedule,
     }),
     command({
       path: ['schedule', 'delete'],
@@ -78,7 +78,7 @@ export const scheduleCommands: CommandSet = {
       options: selectorOptions,
       examples: ['lts schedule delete --task-id report --group demo'],
       exits: ['notFound'],
-      handler: async () => (await import('./delete-schedule.js')).deleteSchedule,
+      handler: async () => (await import('./delete-schedule.ts')).deleteSchedule,
     }),
     command({
       path: ['schedule', 'restore'],
@@ -87,7 +87,7 @@ export const scheduleCommands: CommandSet = {
       options: selectorOptions,
       examples: ['lts schedule restore --task-id report --group demo'],
       exits: ['notFound'],
-      handler: async () => (await import('./delete-schedule.js')).restoreSchedule,
+      handler: async () => (await import('./delete-schedule.ts')).restoreSchedule,
     }),
     command({
       path: ['schedule', 'trigger'],
@@ -101,7 +101,7 @@ export const scheduleCommands: CommandSet = {
       ],
       exits: ['notFound'],
       exitMeanings: waitMeanings,
-      handler: async () => (await import('./trigger-schedule.js')).triggerSchedule,
+      handler: async () => (await import('./trigger-schedule.ts')).triggerSchedule,
     }),
     command({
       path: ['schedule', 'backfill'],
@@ -112,7 +112,7 @@ export const scheduleCommands: CommandSet = {
       examples: ['lts schedule backfill --task-id report --group demo --from -7d --dry-run'],
       exits: ['notFound'],
       exitMeanings: { refused: 'The server refused the request, or left out times whose outcome is unknown.' },
-      handler: async () => (await import('./schedule-periods.js')).backfillSchedule,
+      handler: async () => (await import('./schedule-periods.ts')).backfillSchedule,
     }),
     command({
       path: ['schedule', 'dismiss'],
@@ -122,7 +122,7 @@ export const scheduleCommands: CommandSet = {
       examples: ['lts schedule dismiss --task-id report --group demo --period 2026-12'],
       exits: ['notFound'],
       exitMeanings: { notFound: 'The schedule does not exist, or none of the periods is open.' },
-      handler: async () => (await import('./schedule-periods.js')).dismissPeriods,
+      handler: async () => (await import('./schedule-periods.ts')).dismissPeriods,
     }),
     command({
       path: ['schedule', 'skip'],
@@ -131,7 +131,7 @@ export const scheduleCommands: CommandSet = {
       options: skipOptions,
       examples: ['lts schedule skip --task-id report --group demo'],
       exits: ['notFound'],
-      handler: async () => (await import('./get-schedule.js')).skipNextTime,
+      handler: async () => (await import('./get-schedule.ts')).skipNextTime,
     }),
     command({
       path: ['schedule', 'history'],
@@ -140,7 +140,7 @@ export const scheduleCommands: CommandSet = {
       options: selectorOptions,
       examples: ['lts schedule history --task-id report --group demo'],
       exits: ['notFound'],
-      handler: async () => (await import('./schedule-periods.js')).showHistory,
+      handler: async () => (await import('./schedule-periods.ts')).showHistory,
     }),
     command({
       path: ['schedule', 'forecast'],
@@ -149,7 +149,7 @@ export const scheduleCommands: CommandSet = {
       options: forecastOptions,
       examples: ["lts schedule forecast --group 'etl-*' --from +1h --before +9h"],
       exits: [],
-      handler: async () => (await import('./schedule-periods.js')).forecast,
+      handler: async () => (await import('./schedule-periods.ts')).forecast,
     }),
     command({
       path: ['schedule', 'preview'],
@@ -166,7 +166,7 @@ export const scheduleCommands: CommandSet = {
         notFound: 'The calendar does not exist.',
         refused: 'The expression or the window is not valid, or the server refused to show the calendar.',
       },
-      handler: async () => (await import('./schedule-preview.js')).previewSchedule,
+      handler: async () => (await import('./schedule-preview.ts')).previewSchedule,
     }),
   ],
 };

@@ -1,8 +1,8 @@
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import type { ClientHandler } from '../../command.js';
-import type { selectorOptions } from '../../options/common-options.js';
-import { restoreHint, scheduleCommand } from '../../output/schedule-hints.js';
-import { scheduleName } from './schedule-call.js';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import type { ClientHandler } from '../../command.ts';
+import type { selectorOptions } from '../../options/common-options.ts';
+import { restoreHint, scheduleCommand } from '../../output/schedule-hints.ts';
+import { scheduleName } from './schedule-call.ts';
 
 /** lts schedule delete: deletes a schedule and lists its cancelled and continuing runs. */
 export const deleteSchedule: ClientHandler<ValuesOf<typeof selectorOptions>> = async ({ options, target, output }) => {

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.js';
-import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import { checkJob } from '../../../../shared/job/check-job.js';
-import { formatTime } from '../../output/output.js';
-import { describeSchedule } from './describe-schedule.js';
+import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.ts';
+import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { checkJob } from '../../../../shared/job/check-job.ts';
+import { formatTime } from '../../output/output.ts';
+import { describeSchedule } from './describe-schedule.ts';
 
 function shown(fields: Job, more: Partial<Schedule__Output> = {}): string {
   const schedule: Schedule__Output = {

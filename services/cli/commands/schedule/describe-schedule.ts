@@ -1,18 +1,18 @@
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { allocationOf, shardCount } from '../../../../shared/job/sharding.js';
-import { counted } from '../../../../shared/text/counted.js';
-import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.js';
-import { shiftOf } from '../../../../shared/schedule/calendar-plan.js';
-import { formatInstant, formatLocal } from '../../../../shared/schedule/instant.js';
-import { summaryOf } from '../../../../shared/schedule/lists/schedule-summary.js';
-import { planOf, type SchedulePlan } from '../../../../shared/schedule/schedule-plan.js';
-import { formatWeekdays } from '../../../../shared/schedule/window-text.js';
-import { zoneOf } from '../../../../shared/schedule/zone.js';
-import { formatDuration } from '../../../../shared/time/duration.js';
-import { describeWork } from '../../output/describe-work.js';
-import { formatParams, formatRecord, formatTime, shortName } from '../../output/output.js';
-import { originalTaskId } from '../../../../shared/job/names/shown-task-id.js';
-import type { BlockingPolicy__Output } from '../../../../shared/grpc/generated/lts/v1/BlockingPolicy.js';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { allocationOf, shardCount } from '../../../../shared/job/sharding.ts';
+import { counted } from '../../../../shared/text/counted.ts';
+import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.ts';
+import { shiftOf } from '../../../../shared/schedule/calendar-plan.ts';
+import { formatInstant, formatLocal } from '../../../../shared/schedule/instant.ts';
+import { summaryOf } from '../../../../shared/schedule/lists/schedule-summary.ts';
+import { planOf, type SchedulePlan } from '../../../../shared/schedule/schedule-plan.ts';
+import { formatWeekdays } from '../../../../shared/schedule/window-text.ts';
+import { zoneOf } from '../../../../shared/schedule/zone.ts';
+import { formatDuration } from '../../../../shared/time/duration.ts';
+import { describeWork } from '../../output/describe-work.ts';
+import { formatParams, formatRecord, formatTime, shortName } from '../../output/output.ts';
+import { originalTaskId } from '../../../../shared/job/names/shown-task-id.ts';
+import type { BlockingPolicy__Output } from '../../../../shared/grpc/generated/lts/v1/BlockingPolicy.ts';
 
 /** Describes a schedule for display, including defaults that its job leaves out. */
 export function describeSchedule(schedule: Schedule__Output): string {

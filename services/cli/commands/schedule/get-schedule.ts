@@ -1,10 +1,10 @@
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import type { skipOptions } from './options.js';
-import type { ClientHandler } from '../../command.js';
-import type { selectorOptions } from '../../options/common-options.js';
-import type { Target } from '../../target.js';
-import { describeSchedule } from './describe-schedule.js';
-import { scheduleIn, scheduleName } from './schedule-call.js';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import type { skipOptions } from './options.ts';
+import type { ClientHandler } from '../../command.ts';
+import type { selectorOptions } from '../../options/common-options.ts';
+import type { Target } from '../../target.ts';
+import { describeSchedule } from './describe-schedule.ts';
+import { scheduleIn, scheduleName } from './schedule-call.ts';
 
 type ScheduleSelector = ValuesOf<typeof selectorOptions>;
 

@@ -1,15 +1,15 @@
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import type { ListSchedulesRequest } from '../../../../shared/grpc/generated/lts/v1/ListSchedulesRequest.js';
-import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.js';
-import { summaryOf } from '../../../../shared/schedule/lists/schedule-summary.js';
-import type { Column } from '../../output/columns.js';
-import type { ClientHandler } from '../../command.js';
-import type { listSchedulesOptions } from './options.js';
-import { groupFilter } from '../../options/group-filter.js';
-import { formatTime } from '../../output/output.js';
-import { printPages } from '../../output/print-pages.js';
-import { firesAt, scheduleState } from './describe-schedule.js';
-import { originalTaskId } from '../../../../shared/job/names/shown-task-id.js';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import type { ListSchedulesRequest } from '../../../../shared/grpc/generated/lts/v1/ListSchedulesRequest.ts';
+import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.ts';
+import { summaryOf } from '../../../../shared/schedule/lists/schedule-summary.ts';
+import type { Column } from '../../output/columns.ts';
+import type { ClientHandler } from '../../command.ts';
+import type { listSchedulesOptions } from './options.ts';
+import { groupFilter } from '../../options/group-filter.ts';
+import { formatTime } from '../../output/output.ts';
+import { printPages } from '../../output/print-pages.ts';
+import { firesAt, scheduleState } from './describe-schedule.ts';
+import { originalTaskId } from '../../../../shared/job/names/shown-task-id.ts';
 
 const columns: readonly Column<Schedule__Output>[] = [
   ['task id', ({ job }) => job?.task_id ?? ''],

@@ -1,9 +1,9 @@
-import { isEmptyValue } from '../../../../shared/grpc/empty-value.js';
-import { flagOf, type ValuesOf } from '../../../../shared/config/settings.js';
-import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { headersOf, variablesOf } from '../../job-input/built-in-from-options.js';
-import type { updateOptions } from './options.js';
-import { UsageError } from '../../usage-error.js';
+import { isEmptyValue } from '../../../../shared/grpc/empty-value.ts';
+import { flagOf, type ValuesOf } from '../../../../shared/config/settings.ts';
+import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { headersOf, variablesOf } from '../../job-input/built-in-from-options.ts';
+import type { updateOptions } from './options.ts';
+import { UsageError } from '../../usage-error.ts';
 
 /*
  * The variables, headers and parameters of a schedule in `lts schedule update`. The contract replaces such a map as a

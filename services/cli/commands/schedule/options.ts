@@ -1,8 +1,8 @@
-import { bool, choice, duration, int, list, text, verbatim } from '../../../../shared/config/kinds.js';
-import { calendarOptions, param, submitOptions } from '../../job-input/submit-options.js';
-import { noteOption, group, taskId, time, selectorOptions } from '../../options/common-options.js';
-import { groupsOption } from '../../options/group-filter.js';
-import { coverageOptions } from '../../options/coverage-options.js';
+import { bool, choice, duration, int, list, text, verbatim } from '../../../../shared/config/kinds.ts';
+import { calendarOptions, param, submitOptions } from '../../job-input/submit-options.ts';
+import { noteOption, group, taskId, time, selectorOptions } from '../../options/common-options.ts';
+import { groupsOption } from '../../options/group-filter.ts';
+import { coverageOptions } from '../../options/coverage-options.ts';
 
 export const listSchedulesOptions = {
   group: groupsOption,

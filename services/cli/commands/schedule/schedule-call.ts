@@ -1,8 +1,8 @@
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { selectorOptions } from '../../options/common-options.js';
-import { UsageError } from '../../usage-error.js';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { selectorOptions } from '../../options/common-options.ts';
+import { UsageError } from '../../usage-error.ts';
 
 /** Name of the schedule in the options. Throws UsageError. */
 export function scheduleName({ taskId, group }: ValuesOf<typeof selectorOptions>): {

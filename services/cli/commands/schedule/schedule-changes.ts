@@ -1,17 +1,17 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { contract } from '../../../../shared/grpc/contract.js';
-import type { Job, Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.js';
-import { secretsOf, withoutSecrets } from '../../../../shared/job/built-in-jobs.js';
-import { changedFields } from '../../../../shared/job/changed-fields.js';
-import { changeableFields } from '../../../../shared/job/job-fields.js';
-import { hiddenValue } from '../../../../shared/job/hidden-value.js';
-import { withoutInspected } from '../../../../shared/job/job-tree.js';
-import { withEveryIndex } from '../../../../shared/job/new-input/every-index.js';
-import { isBareReference } from '../../../../shared/secrets/references.js';
-import { withoutDefaultValues } from '../../../../shared/definitions/plain-fields.js';
-import { describeChanges } from '../../output/describe-changes.js';
-import type { Target } from '../../target.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { contract } from '../../../../shared/grpc/contract.ts';
+import type { Job, Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { Schedule__Output } from '../../../../shared/grpc/generated/lts/v1/Schedule.ts';
+import { secretsOf, withoutSecrets } from '../../../../shared/job/built-in-jobs.ts';
+import { changedFields } from '../../../../shared/job/changed-fields.ts';
+import { changeableFields } from '../../../../shared/job/job-fields.ts';
+import { hiddenValue } from '../../../../shared/job/hidden-value.ts';
+import { withoutInspected } from '../../../../shared/job/job-tree.ts';
+import { withEveryIndex } from '../../../../shared/job/new-input/every-index.ts';
+import { isBareReference } from '../../../../shared/secrets/references.ts';
+import { withoutDefaultValues } from '../../../../shared/definitions/plain-fields.ts';
+import { describeChanges } from '../../output/describe-changes.ts';
+import type { Target } from '../../target.ts';
 
 const notShown = 'values that are not shown';
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { backfillSchedule } from './schedule-periods.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { backfillSchedule } from './schedule-periods.ts';
 
 it.each([
   ['DEADLINE_PASSED', false, /^failed; .*safe only without --again$/],

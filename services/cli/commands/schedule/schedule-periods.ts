@@ -1,19 +1,19 @@
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import { backfillFailure } from '../../../../shared/errors/trigger-failure.js';
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { changedFields } from '../../../../shared/job/changed-fields.js';
-import { systemClock } from '../../../../shared/time/clock.js';
-import type { ClientHandler } from '../../command.js';
-import { counted } from '../../../../shared/text/counted.js';
-import { describeChanges } from '../../output/describe-changes.js';
-import { groupFilter } from '../../options/group-filter.js';
-import { formatTime } from '../../output/output.js';
-import { parsePeriod } from '../../options/parse-time.js';
-import { scheduleName } from './schedule-call.js';
-import type { backfillOptions, dismissOptions, forecastOptions } from './options.js';
-import type { selectorOptions } from '../../options/common-options.js';
-import { UsageError } from '../../usage-error.js';
-import { printPlan } from '../../output/print-plan.js';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import { backfillFailure } from '../../../../shared/errors/trigger-failure.ts';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { changedFields } from '../../../../shared/job/changed-fields.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
+import type { ClientHandler } from '../../command.ts';
+import { counted } from '../../../../shared/text/counted.ts';
+import { describeChanges } from '../../output/describe-changes.ts';
+import { groupFilter } from '../../options/group-filter.ts';
+import { formatTime } from '../../output/output.ts';
+import { parsePeriod } from '../../options/parse-time.ts';
+import { scheduleName } from './schedule-call.ts';
+import type { backfillOptions, dismissOptions, forecastOptions } from './options.ts';
+import type { selectorOptions } from '../../options/common-options.ts';
+import { UsageError } from '../../usage-error.ts';
+import { printPlan } from '../../output/print-plan.ts';
 
 /** lts schedule backfill: runs the scheduled times of a past period. */
 export const backfillSchedule: ClientHandler<ValuesOf<typeof backfillOptions>> = async ({

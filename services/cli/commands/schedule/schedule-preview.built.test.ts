@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type Ended, lts } from '../../../../test/kit/lts.js';
+import { type Ended, lts } from '../../../../test/kit/lts.ts';
 
 // No server is there.
 const run = (words: string[], input = ''): Promise<Ended> =>

@@ -1,34 +1,34 @@
 import { once } from 'node:events';
-import { type OpenTimes, resolveCalendar } from '../../../../shared/calendar/open-times.js';
-import { OpenTimetable } from '../../../../shared/calendar/open-timetable.js';
-import { kindNamed } from '../../../../shared/catalog/kinds.js';
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { calendarPlanOf, shiftOf } from '../../../../shared/schedule/calendar-plan.js';
-import { cron } from '../../../../shared/schedule/cron.js';
-import { dailyWindow } from '../../../../shared/schedule/daily-window.js';
-import { formatInstant, formatLocal } from '../../../../shared/schedule/instant.js';
+import { type OpenTimes, resolveCalendar } from '../../../../shared/calendar/open-times.ts';
+import { OpenTimetable } from '../../../../shared/calendar/open-timetable.ts';
+import { kindNamed } from '../../../../shared/catalog/kinds.ts';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { calendarPlanOf, shiftOf } from '../../../../shared/schedule/calendar-plan.ts';
+import { cron } from '../../../../shared/schedule/cron.ts';
+import { dailyWindow } from '../../../../shared/schedule/daily-window.ts';
+import { formatInstant, formatLocal } from '../../../../shared/schedule/instant.ts';
 import {
   preview,
   type PreviewedFire,
   previewFires,
   readPreviewRequest,
   toAnswer,
-} from '../../../../shared/schedule/preview.js';
-import { isSpread } from '../../../../shared/schedule/spread.js';
-import type { Timetable } from '../../../../shared/schedule/timetable.js';
-import { parseTimeOfDay, parseWeekdays } from '../../../../shared/schedule/window-text.js';
-import { systemClock } from '../../../../shared/time/clock.js';
-import type { ClientHandler } from '../../command.js';
-import { calendarFromOptions } from '../../job-input/firing-from-options.js';
-import type { Target } from '../../target.js';
-import { allEntries } from '../catalog/entries.js';
-import type { Rows } from '../../output/columns.js';
-import type { previewOptions } from './options.js';
-import { Output } from '../../output/output.js';
-import { parseTime } from '../../options/parse-time.js';
-import { UsageError } from '../../usage-error.js';
-import { namespaceOf } from '../../../../shared/namespace/names.js';
+} from '../../../../shared/schedule/preview.ts';
+import { isSpread } from '../../../../shared/schedule/spread.ts';
+import type { Timetable } from '../../../../shared/schedule/timetable.ts';
+import { parseTimeOfDay, parseWeekdays } from '../../../../shared/schedule/window-text.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
+import type { ClientHandler } from '../../command.ts';
+import { calendarFromOptions } from '../../job-input/firing-from-options.ts';
+import type { Target } from '../../target.ts';
+import { allEntries } from '../catalog/entries.ts';
+import type { Rows } from '../../output/columns.ts';
+import type { previewOptions } from './options.ts';
+import { Output } from '../../output/output.ts';
+import { parseTime } from '../../options/parse-time.ts';
+import { UsageError } from '../../usage-error.ts';
+import { namespaceOf } from '../../../../shared/namespace/names.ts';
 
 type PreviewOptions = ValuesOf<typeof previewOptions>;
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { triggerSchedule } from './trigger-schedule.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { triggerSchedule } from './trigger-schedule.ts';
 
 it('repeats a trigger of unknown outcome under the id that its error names', async () => {
   const ids: string[] = [];

@@ -1,20 +1,20 @@
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { jobMessage } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { newId } from '../../../../shared/ids.js';
-import { systemClock } from '../../../../shared/time/clock.js';
-import type { ClientHandler } from '../../command.js';
-import { clearable, type updateOptions } from './options.js';
-import { describeSchedule } from './describe-schedule.js';
-import { scriptOptions } from '../../job-input/built-in-from-options.js';
-import { jobFromOptions } from '../../job-input/job-from-options.js';
-import { givenSharding } from '../../job-input/sharding-from-options.js';
-import { droppedValues, mergesValues, withMergedValues } from './named-values.js';
-import { scheduleIn, scheduleName } from './schedule-call.js';
-import { liveSchedule } from './schedule-changes.js';
-import type { Target } from '../../target.js';
-import { UsageError } from '../../usage-error.js';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { jobMessage } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { newId } from '../../../../shared/ids.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
+import type { ClientHandler } from '../../command.ts';
+import { clearable, type updateOptions } from './options.ts';
+import { describeSchedule } from './describe-schedule.ts';
+import { scriptOptions } from '../../job-input/built-in-from-options.ts';
+import { jobFromOptions } from '../../job-input/job-from-options.ts';
+import { givenSharding } from '../../job-input/sharding-from-options.ts';
+import { droppedValues, mergesValues, withMergedValues } from './named-values.ts';
+import { scheduleIn, scheduleName } from './schedule-call.ts';
+import { liveSchedule } from './schedule-changes.ts';
+import type { Target } from '../../target.ts';
+import { UsageError } from '../../usage-error.ts';
 
 type UpdateOptions = ValuesOf<typeof updateOptions>;
 

@@ -1,11 +1,11 @@
-import { consoleSettings } from '../../../console/config.js';
-import { jobClientSettings } from '../../../job-client/config.js';
-import { relaySettings } from '../../../job-client/relay/config.js';
-import { jobTrackerSettings } from '../../../job-tracker/config.js';
-import { standaloneSettings } from '../../../standalone/config.js';
-import { agentSettings, taskTrackerSettings } from '../../../task-tracker/config.js';
-import { xxlBridgeSettings } from '../../../xxl-bridge/config.js';
-import { service, type ServiceCommand } from './service-command.js';
+import { consoleSettings } from '../../../console/config.ts';
+import { jobClientSettings } from '../../../job-client/config.ts';
+import { relaySettings } from '../../../job-client/relay/config.ts';
+import { jobTrackerSettings } from '../../../job-tracker/config.ts';
+import { standaloneSettings } from '../../../standalone/config.ts';
+import { agentSettings, taskTrackerSettings } from '../../../task-tracker/config.ts';
+import { xxlBridgeSettings } from '../../../xxl-bridge/config.ts';
+import { service, type ServiceCommand } from './service-command.ts';
 
 /** The services that `lts` runs. An app is loaded only when it is started. */
 export const serviceCommands: readonly ServiceCommand[] = [
@@ -17,8 +17,8 @@ export const serviceCommands: readonly ServiceCommand[] = [
     hasAllServices: true,
     load: async () => async (config, deps) =>
       config.sample
-        ? (await import('../../../sample/app.js')).startSample(config, deps)
-        : (await import('../../../standalone/app.js')).startStandalone(config, deps),
+        ? (await import('../../../sample/app.ts')).startSample(config, deps)
+        : (await import('../../../standalone/app.ts')).startStandalone(config, deps),
   }),
   service({
     name: 'job-client',
@@ -26,7 +26,7 @@ export const serviceCommands: readonly ServiceCommand[] = [
       'Runs the gateway, which accepts jobs from applications in any language and stores those that no tracker accepts.',
     examples: ['lts job-client --trackers 127.0.0.1:7401'],
     settings: jobClientSettings,
-    load: async () => (await import('../../../job-client/app.js')).startJobClient,
+    load: async () => (await import('../../../job-client/app.ts')).startJobClient,
   }),
   service({
     name: 'job-tracker',
@@ -36,7 +36,7 @@ export const serviceCommands: readonly ServiceCommand[] = [
       'lts job-tracker --store postgres --postgres-url postgres://lts@localhost/lts --registry postgres',
     ],
     settings: jobTrackerSettings,
-    load: async () => (await import('../../../job-tracker/app.js')).startJobTracker,
+    load: async () => (await import('../../../job-tracker/app.ts')).startJobTracker,
   }),
   service({
     name: 'task-tracker',
@@ -44,7 +44,7 @@ export const serviceCommands: readonly ServiceCommand[] = [
     examples: ['lts task-tracker --group mail --runners ./runners.mjs --work-threads 20'],
     settings: taskTrackerSettings,
     verb: 'works as',
-    load: async () => (await import('../../../task-tracker/app.js')).startTaskTracker,
+    load: async () => (await import('../../../task-tracker/app.ts')).startTaskTracker,
   }),
   service({
     name: 'agent',
@@ -52,7 +52,7 @@ export const serviceCommands: readonly ServiceCommand[] = [
     examples: ['lts agent --group ops --allow-programs bash', "lts agent --coordinate 'etl-*'"],
     settings: agentSettings,
     verb: 'works as',
-    load: async () => (await import('../../../task-tracker/app.js')).startAgent,
+    load: async () => (await import('../../../task-tracker/app.ts')).startAgent,
   }),
   service({
     name: 'relay',
@@ -63,20 +63,20 @@ export const serviceCommands: readonly ServiceCommand[] = [
     ],
     settings: relaySettings,
     verb: 'reads',
-    load: async () => (await import('../../../job-client/relay/app.js')).startRelay,
+    load: async () => (await import('../../../job-client/relay/app.ts')).startRelay,
   }),
   service({
     name: 'xxl-bridge',
     description: 'Replaces the XXL-JOB admin. Each executor becomes a worker of its app.',
     examples: ['lts xxl-bridge --token-file ./xxl-token --allow-targets 10.0.0.0/8'],
     settings: xxlBridgeSettings,
-    load: async () => (await import('../../../xxl-bridge/app.js')).startXxlBridge,
+    load: async () => (await import('../../../xxl-bridge/app.ts')).startXxlBridge,
   }),
   service({
     name: 'console',
     description: 'Runs the console, the web pages that show and change what happens in a cluster.',
     examples: ['lts console --target 127.0.0.1:7400'],
     settings: consoleSettings,
-    load: async () => (await import('../../../console/app.js')).startConsole,
+    load: async () => (await import('../../../console/app.ts')).startConsole,
   }),
 ];

@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { packageRoot } from '../../../../shared/package-root.js';
-import { eventually } from '../../../../test/kit/eventually.js';
-import { lastingPort } from '../../../../test/kit/ports.js';
-import { sized } from '../../../../test/kit/sized.js';
+import { packageRoot } from '../../../../shared/package-root.ts';
+import { eventually } from '../../../../test/kit/eventually.ts';
+import { lastingPort } from '../../../../test/kit/ports.ts';
+import { sized } from '../../../../test/kit/sized.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lts-serve-'));
 afterAll(() => rmSync(folder, { recursive: true }));

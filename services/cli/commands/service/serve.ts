@@ -1,18 +1,18 @@
 import { join } from 'node:path';
-import type { Address } from '../../../../shared/config/address.js';
-import { type LoadedSettings, loadSettings } from '../../../../shared/config/load-settings.js';
-import type { AnySettings, Settings } from '../../../../shared/config/settings.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { createLogger, type Logger, type LogLevelName } from '../../../../shared/log/logger.js';
-import type { MetricsServer } from '../../../../shared/metrics/metrics-server.js';
-import { checkMetrics, type MetricsConfig } from '../../../../shared/metrics/metrics-settings.js';
-import type { Probes } from '../../../../shared/probes/serve-probes.js';
-import { tzdataVersion } from '../../../../shared/schedule/tzdata.js';
-import { watchPauses } from '../../../../shared/time/process-pause.js';
-import { exitCodes } from '../../exit-codes.js';
-import { processSettings } from '../../options/process-settings.js';
-import type { RunningService, ServiceCommand } from './service-command.js';
-import { runWatched } from './watch.js';
+import type { Address } from '../../../../shared/config/address.ts';
+import { type LoadedSettings, loadSettings } from '../../../../shared/config/load-settings.ts';
+import type { AnySettings, Settings } from '../../../../shared/config/settings.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { createLogger, type Logger, type LogLevelName } from '../../../../shared/log/logger.ts';
+import type { MetricsServer } from '../../../../shared/metrics/metrics-server.ts';
+import { checkMetrics, type MetricsConfig } from '../../../../shared/metrics/metrics-settings.ts';
+import type { Probes } from '../../../../shared/probes/serve-probes.ts';
+import { tzdataVersion } from '../../../../shared/schedule/tzdata.ts';
+import { watchPauses } from '../../../../shared/time/process-pause.ts';
+import { exitCodes } from '../../exit-codes.ts';
+import { processSettings } from '../../options/process-settings.ts';
+import type { RunningService, ServiceCommand } from './service-command.ts';
+import { runWatched } from './watch.ts';
 
 /** Parsed command line of a service. */
 export interface ServiceFlags {
@@ -70,7 +70,7 @@ export async function serve(service: ServiceCommand, given: ServiceFlags): Promi
 
 async function openProbes({ probeListen }: { probeListen: Address | 'none' }): Promise<Probes | undefined> {
   if (probeListen === 'none') return undefined;
-  return (await import('../../../../shared/probes/serve-probes.js')).serveProbes(probeListen);
+  return (await import('../../../../shared/probes/serve-probes.ts')).serveProbes(probeListen);
 }
 
 /** Starts the metrics server if it has an address. Rejects with CONFIG_INVALID. */
@@ -81,7 +81,7 @@ async function openMetrics(
   log: Logger,
 ): Promise<MetricsServer | undefined> {
   if (listen === 'none') return undefined;
-  const { serveMetrics } = await import('../../../../shared/metrics/metrics-server.js');
+  const { serveMetrics } = await import('../../../../shared/metrics/metrics-server.ts');
   const access = folder !== undefined && hasAllServices ? join(folder, 'gateway') : folder;
   return serveMetrics({ listen, token, access, role, metrics, log });
 }

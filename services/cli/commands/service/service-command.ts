@@ -1,5 +1,5 @@
-import type { AnySettings, SettingFields, Settings, ValuesOf } from '../../../../shared/config/settings.js';
-import type { Logger } from '../../../../shared/log/logger.js';
+import type { AnySettings, SettingFields, Settings, ValuesOf } from '../../../../shared/config/settings.ts';
+import type { Logger } from '../../../../shared/log/logger.ts';
 
 /** A service that runs in this process. */
 export interface RunningService {

@@ -1,11 +1,11 @@
-import { effectiveSettings } from '../../../../shared/config/describe-settings.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { ExitName } from '../../exit-codes.js';
-import { formatRows } from '../../output/columns.js';
-import { type Output } from '../../output/output.js';
-import { loadServiceSettings, type ServiceFlags, settingsOf } from './serve.js';
-import type { ServiceCommand } from './service-command.js';
-import { UsageError } from '../../usage-error.js';
+import { effectiveSettings } from '../../../../shared/config/describe-settings.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { ExitName } from '../../exit-codes.ts';
+import { formatRows } from '../../output/columns.ts';
+import { type Output } from '../../output/output.ts';
+import { loadServiceSettings, type ServiceFlags, settingsOf } from './serve.ts';
+import type { ServiceCommand } from './service-command.ts';
+import { UsageError } from '../../usage-error.ts';
 
 /** lts config: prints the effective settings of one service or of all. */
 export function showConfig(

@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { TestServerOptions } from '../../../embedded/app.js';
-import { exitCodes, exitOfError } from '../../exit-codes.js';
-import { testServerExits } from '../../help/command-exits.js';
-import { setHelp } from '../../help/layout.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { TestServerOptions } from '../../../embedded/app.ts';
+import { exitCodes, exitOfError } from '../../exit-codes.ts';
+import { testServerExits } from '../../help/command-exits.ts';
+import { setHelp } from '../../help/layout.ts';
 
 /** Adds `lts test-server`. Unlike the services, it reads no settings from the environment, so that tests are repeatable. */
 export function addTestServer(program: Command): void {
@@ -14,7 +14,7 @@ export function addTestServer(program: Command): void {
     .option('--outbox <url>', 'Test database whose table lts_submit it empties, and then relays for all groups.');
   setHelp(command, { examples: ['lts test-server --now 2027-03-01T00:00:00Z'], exits: testServerExits });
   command.action(async () => {
-    const { runTestServer } = await import('../../../embedded/app.js');
+    const { runTestServer } = await import('../../../embedded/app.ts');
     try {
       await runTestServer(command.opts<TestServerOptions>());
       process.exit(exitCodes.ok.code);

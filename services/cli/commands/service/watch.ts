@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { exitCodes } from '../../exit-codes.js';
+import { exitCodes } from '../../exit-codes.ts';
 
 /** Grace time of a restart, unless one is given. A developer waits for it after each change. */
 const defaultGrace = '1s';

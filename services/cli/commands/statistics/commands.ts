@@ -1,5 +1,5 @@
-import { command, type CommandSet } from '../../command.js';
-import { dismissFailuresOptions, listFailuresOptions, listTypesOptions } from './options.js';
+import { command, type CommandSet } from '../../command.ts';
+import { dismissFailuresOptions, listFailuresOptions, listTypesOptions } from './options.ts';
 
 /** `lts failure` and `lts type`: statistics over many runs. */
 export const statisticsCommands: CommandSet = {
@@ -16,7 +16,7 @@ export const statisticsCommands: CommandSet = {
       options: listFailuresOptions,
       examples: ['lts failure list --from -12h', 'lts job retry --group demo --cause 5f2b0c1d9e8a7b64 --dry-run'],
       exits: [],
-      handler: async () => (await import('./list-failures.js')).listFailures,
+      handler: async () => (await import('./list-failures.ts')).listFailures,
     }),
     command({
       path: ['failure', 'dismiss'],
@@ -35,7 +35,7 @@ export const statisticsCommands: CommandSet = {
         'lts failure dismiss --group demo --cause 5f2b0c1d9e8a7b64 --dry-run',
       ],
       exits: ['notFound'],
-      handler: async () => (await import('./dismiss-failures.js')).dismissFailures,
+      handler: async () => (await import('./dismiss-failures.ts')).dismissFailures,
     }),
     command({
       path: ['type', 'list'],
@@ -44,7 +44,7 @@ export const statisticsCommands: CommandSet = {
       options: listTypesOptions,
       examples: ["lts type list --group 'etl-*' --from -1h"],
       exits: [],
-      handler: async () => (await import('./list-types.js')).listTypes,
+      handler: async () => (await import('./list-types.ts')).listTypes,
     }),
   ],
 };

@@ -1,19 +1,19 @@
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import type { DismissFailuresRequest } from '../../../../shared/grpc/generated/lts/v1/DismissFailuresRequest.js';
-import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
-import { maxTime } from '../../../../shared/job/field-checks.js';
-import { withPartError } from '../../../../shared/problems/common-text.js';
-import { counted } from '../../../../shared/text/counted.js';
-import { systemClock } from '../../../../shared/time/clock.js';
-import type { ClientCall, ClientHandler } from '../../command.js';
-import { parsePeriod } from '../../options/parse-time.js';
-import { refuseRepeats } from '../../options/repeated-flags.js';
-import type { Column } from '../../output/columns.js';
-import { formatTime } from '../../output/output.js';
-import { printPages } from '../../output/print-pages.js';
-import { failureOf, readInstance, withJobIdentityOnly } from '../../runs/instances.js';
-import { UsageError } from '../../usage-error.js';
-import type { dismissFailuresOptions } from './options.js';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import type { DismissFailuresRequest } from '../../../../shared/grpc/generated/lts/v1/DismissFailuresRequest.ts';
+import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.ts';
+import { maxTime } from '../../../../shared/job/field-checks.ts';
+import { withPartError } from '../../../../shared/problems/common-text.ts';
+import { counted } from '../../../../shared/text/counted.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
+import type { ClientCall, ClientHandler } from '../../command.ts';
+import { parsePeriod } from '../../options/parse-time.ts';
+import { refuseRepeats } from '../../options/repeated-flags.ts';
+import type { Column } from '../../output/columns.ts';
+import { formatTime } from '../../output/output.ts';
+import { printPages } from '../../output/print-pages.ts';
+import { failureOf, readInstance, withJobIdentityOnly } from '../../runs/instances.ts';
+import { UsageError } from '../../usage-error.ts';
+import type { dismissFailuresOptions } from './options.ts';
 
 type DismissOptions = ValuesOf<typeof dismissFailuresOptions>;
 

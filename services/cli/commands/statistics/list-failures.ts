@@ -1,11 +1,11 @@
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import { withPartError } from '../../../../shared/problems/common-text.js';
-import { systemClock } from '../../../../shared/time/clock.js';
-import type { ClientHandler } from '../../command.js';
-import { groupFilter } from '../../options/group-filter.js';
-import { formatTime } from '../../output/output.js';
-import { parsePeriod } from '../../options/parse-time.js';
-import type { listFailuresOptions } from './options.js';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import { withPartError } from '../../../../shared/problems/common-text.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
+import type { ClientHandler } from '../../command.ts';
+import { groupFilter } from '../../options/group-filter.ts';
+import { formatTime } from '../../output/output.ts';
+import { parsePeriod } from '../../options/parse-time.ts';
+import type { listFailuresOptions } from './options.ts';
 
 /** lts failure list: lists the causes of failures. */
 export const listFailures: ClientHandler<ValuesOf<typeof listFailuresOptions>> = async ({

@@ -1,9 +1,9 @@
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import { systemClock } from '../../../../shared/time/clock.js';
-import type { ClientHandler } from '../../command.js';
-import { groupFilter } from '../../options/group-filter.js';
-import { parsePeriod } from '../../options/parse-time.js';
-import type { listTypesOptions } from './options.js';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
+import type { ClientHandler } from '../../command.ts';
+import { groupFilter } from '../../options/group-filter.ts';
+import { parsePeriod } from '../../options/parse-time.ts';
+import type { listTypesOptions } from './options.ts';
 
 /** lts type list: prints statistics for each job type. */
 export const listTypes: ClientHandler<ValuesOf<typeof listTypesOptions>> = async ({

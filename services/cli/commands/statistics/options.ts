@@ -1,7 +1,7 @@
-import { bool, int, text } from '../../../../shared/config/kinds.js';
-import { noteOption, time } from '../../options/common-options.js';
-import { retryOptions } from '../job/options.js';
-import { groupsOption } from '../../options/group-filter.js';
+import { bool, int, text } from '../../../../shared/config/kinds.ts';
+import { noteOption, time } from '../../options/common-options.ts';
+import { retryOptions } from '../job/options.ts';
+import { groupsOption } from '../../options/group-filter.ts';
 
 const range = {
   from: {

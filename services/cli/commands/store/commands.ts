@@ -1,5 +1,5 @@
-import { adoptOptions, backupOptions, setRegistryOptions } from './options.js';
-import { type StoreCommand, storeCommand } from './store-command.js';
+import { adoptOptions, backupOptions, setRegistryOptions } from './options.ts';
+import { type StoreCommand, storeCommand } from './store-command.ts';
 
 /** Help text of `lts store`. */
 export const storeNoun =
@@ -13,21 +13,21 @@ export const storeCommands: readonly StoreCommand[] = [
     options: {},
     examples: ['lts store check --data-dir ./data', 'LTS_POSTGRES_URL=… lts store check --store postgres'],
     exitMeanings: { ok: 'The store is intact.', failed: 'The store has problems, or the command failed.' },
-    handler: async () => (await import('./store.js')).checkStore,
+    handler: async () => (await import('./store.ts')).checkStore,
   }),
   storeCommand({
     name: 'backup',
     description: 'Writes a consistent snapshot of the store to a file. Trackers can keep running.',
     options: backupOptions,
     examples: ['lts store backup --data-dir ./data --file queue-backup.db'],
-    handler: async () => (await import('./store.js')).backupStore,
+    handler: async () => (await import('./store.ts')).backupStore,
   }),
   storeCommand({
     name: 'migrate',
     description: 'Runs all migrations, including those that remove what an older tracker needs.',
     options: {},
     examples: ['lts store migrate --data-dir ./data'],
-    handler: async () => (await import('./store.js')).runMigrate,
+    handler: async () => (await import('./store.ts')).runMigrate,
   }),
   storeCommand({
     name: 'copy',
@@ -35,7 +35,7 @@ export const storeCommands: readonly StoreCommand[] = [
       'Moves an SQLite store into an empty PostgreSQL while no tracker runs: schedules, waiting jobs, undelivered results, limits, and ended jobs.',
     options: {},
     examples: ['lts store copy --data-dir ./data --store postgres --postgres-url postgres://lts@db/lts'],
-    handler: async () => (await import('./store.js')).runCopy,
+    handler: async () => (await import('./store.ts')).runCopy,
   }),
   storeCommand({
     name: 'adopt',
@@ -46,7 +46,7 @@ export const storeCommands: readonly StoreCommand[] = [
       'lts store adopt --zookeeper 127.0.0.1:2181 --data-dir ./restored',
       'lts store adopt --data-dir ./data --paused',
     ],
-    handler: async () => (await import('./store.js')).runAdopt,
+    handler: async () => (await import('./store.ts')).runAdopt,
   }),
   storeCommand({
     name: 'acknowledge',
@@ -54,7 +54,7 @@ export const storeCommands: readonly StoreCommand[] = [
       'Closes the problems STORE_REWOUND and STORE_MOVED, once you have checked what a restore or a failover has lost. Trackers can keep running.',
     options: {},
     examples: ['lts store acknowledge --data-dir ./data', 'LTS_POSTGRES_URL=… lts store acknowledge --store postgres'],
-    handler: async () => (await import('./store.js')).runAcknowledge,
+    handler: async () => (await import('./store.ts')).runAcknowledge,
   }),
   storeCommand({
     name: 'set-registry',
@@ -62,6 +62,6 @@ export const storeCommands: readonly StoreCommand[] = [
       'Records in the store that the cluster uses the registry given by --registry. Stop all trackers first. Afterwards, trackers with another registry refuse to start.',
     options: setRegistryOptions,
     examples: ['LTS_POSTGRES_URL=… lts store set-registry --store postgres --registry postgres'],
-    handler: async () => (await import('./store.js')).runSetRegistry,
+    handler: async () => (await import('./store.ts')).runSetRegistry,
   }),
 ];

@@ -1,7 +1,7 @@
-import { bool, choice, path } from '../../../../shared/config/kinds.js';
-import { defineSettings, type SettingFields, type Settings } from '../../../../shared/config/settings.js';
-import { jobTrackerSettings } from '../../../job-tracker/config.js';
-import { processSettings } from '../../options/process-settings.js';
+import { bool, choice, path } from '../../../../shared/config/kinds.ts';
+import { defineSettings, type SettingFields, type Settings } from '../../../../shared/config/settings.ts';
+import { jobTrackerSettings } from '../../../job-tracker/config.ts';
+import { processSettings } from '../../options/process-settings.ts';
 
 /** The --output option of all store commands. */
 export const outputSettings = defineSettings({

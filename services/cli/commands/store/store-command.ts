@@ -1,7 +1,7 @@
-import type { SettingFields, ValuesOf } from '../../../../shared/config/settings.js';
-import type { JobTrackerConfig } from '../../../job-tracker/config.js';
-import type { ExitMeanings, ExitName } from '../../exit-codes.js';
-import type { Output } from '../../output/output.js';
+import type { SettingFields, ValuesOf } from '../../../../shared/config/settings.ts';
+import type { JobTrackerConfig } from '../../../job-tracker/config.ts';
+import type { ExitMeanings, ExitName } from '../../exit-codes.ts';
+import type { Output } from '../../output/output.ts';
 
 /** Input of the handler of a store command. */
 export interface StoreCall<Options> {

@@ -1,17 +1,17 @@
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { createLogger } from '../../../../shared/log/logger.js';
-import { registryKinds } from '../../../../shared/registry/registry.js';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { createLogger } from '../../../../shared/log/logger.ts';
+import { registryKinds } from '../../../../shared/registry/registry.ts';
 import {
   adoptStoreOf,
   copyStoreOf,
   migrateStore,
   openStoreTools,
   openToolsForChange,
-} from '../../../job-tracker/app.js';
-import { formatRecord } from '../../output/output.js';
-import type { adoptOptions, backupOptions, setRegistryOptions } from './options.js';
-import type { StoreHandler } from './store-command.js';
+} from '../../../job-tracker/app.ts';
+import { formatRecord } from '../../output/output.ts';
+import type { adoptOptions, backupOptions, setRegistryOptions } from './options.ts';
+import type { StoreHandler } from './store-command.ts';
 
 const log = createLogger('store', 'warn');
 

@@ -1,5 +1,5 @@
-import { command, type CommandSet } from '../../command.js';
-import { failStoreListOptions, feedbackListOptions, feedbackResendOptions } from './options.js';
+import { command, type CommandSet } from '../../command.ts';
+import { failStoreListOptions, feedbackListOptions, feedbackResendOptions } from './options.ts';
 
 /** `lts failstore` and `lts feedback`: commands on jobs and results that await delivery. */
 export const undeliveredCommands: CommandSet = {
@@ -15,7 +15,7 @@ export const undeliveredCommands: CommandSet = {
       options: failStoreListOptions,
       examples: ['lts failstore list --dead'],
       exits: [],
-      handler: async () => (await import('./fail-store.js')).listFailStore,
+      handler: async () => (await import('./fail-store.ts')).listFailStore,
     }),
     command({
       path: ['failstore', 'resend'],
@@ -31,7 +31,7 @@ export const undeliveredCommands: CommandSet = {
       options: {},
       examples: ['lts failstore resend'],
       exits: ['notFound'],
-      handler: async () => (await import('./fail-store.js')).resendFailStore,
+      handler: async () => (await import('./fail-store.ts')).resendFailStore,
     }),
     command({
       path: ['feedback', 'list'],
@@ -40,7 +40,7 @@ export const undeliveredCommands: CommandSet = {
       options: feedbackListOptions,
       examples: ['lts feedback list --dead'],
       exits: [],
-      handler: async () => (await import('./feedback.js')).listFeedback,
+      handler: async () => (await import('./feedback.ts')).listFeedback,
     }),
     command({
       path: ['feedback', 'resend'],
@@ -56,7 +56,7 @@ export const undeliveredCommands: CommandSet = {
       options: feedbackResendOptions,
       examples: ['lts feedback resend --submit-group shop'],
       exits: ['notFound'],
-      handler: async () => (await import('./feedback.js')).resendFeedback,
+      handler: async () => (await import('./feedback.ts')).resendFeedback,
     }),
   ],
 };

@@ -1,9 +1,9 @@
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import type { ClientHandler } from '../../command.js';
-import type { failStoreListOptions } from './options.js';
-import { formatTime, type Output } from '../../output/output.js';
-import type { Target } from '../../target.js';
-import { exitOfResend, maxListed } from './resend.js';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import type { ClientHandler } from '../../command.ts';
+import type { failStoreListOptions } from './options.ts';
+import { formatTime, type Output } from '../../output/output.ts';
+import type { Target } from '../../target.ts';
+import { exitOfResend, maxListed } from './resend.ts';
 
 /** lts failstore list: lists the entries that the gateway keeps on its disk. */
 export const listFailStore: ClientHandler<ValuesOf<typeof failStoreListOptions>> = async ({

@@ -1,11 +1,11 @@
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import type { ClientHandler } from '../../command.js';
-import type { feedbackListOptions, feedbackResendOptions } from './options.js';
-import { counted } from '../../../../shared/text/counted.js';
-import { formatTime, shortName } from '../../output/output.js';
-import type { Target } from '../../target.js';
-import { exitOfResend, maxListed } from './resend.js';
-import { UsageError } from '../../usage-error.js';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import type { ClientHandler } from '../../command.ts';
+import type { feedbackListOptions, feedbackResendOptions } from './options.ts';
+import { counted } from '../../../../shared/text/counted.ts';
+import { formatTime, shortName } from '../../output/output.ts';
+import type { Target } from '../../target.ts';
+import { exitOfResend, maxListed } from './resend.ts';
+import { UsageError } from '../../usage-error.ts';
 
 /** lts feedback list: lists results that await delivery to JobClients. */
 export const listFeedback: ClientHandler<ValuesOf<typeof feedbackListOptions>> = async ({

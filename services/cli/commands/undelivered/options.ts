@@ -1,4 +1,4 @@
-import { bool, int, text } from '../../../../shared/config/kinds.js';
+import { bool, int, text } from '../../../../shared/config/kinds.ts';
 
 export const failStoreListOptions = {
   dead: {

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import type { UnaryName } from '../../../../shared/grpc/methods.js';
-import { callInNamespace } from '../../../../shared/namespace/calls.js';
-import { resendFailStore } from './fail-store.js';
-import { resendFeedback } from './feedback.js';
+import type { UnaryName } from '../../../../shared/grpc/methods.ts';
+import { callInNamespace } from '../../../../shared/namespace/calls.ts';
+import { resendFailStore } from './fail-store.ts';
+import { resendFeedback } from './feedback.ts';
 
 const entries = ['test', 'prod'].map((id) => ({
   entry_id: id,

@@ -1,5 +1,5 @@
-import type { ExitName } from '../../exit-codes.js';
-import type { Output } from '../../output/output.js';
+import type { ExitName } from '../../exit-codes.ts';
+import type { Output } from '../../output/output.ts';
 
 /** Kind of the resent entries, for messages. */
 export interface ResendKind {

@@ -1,5 +1,5 @@
-import { type ArgumentSpec, command, type CommandSet } from '../../command.js';
-import { loginOptions, userRoleOptions } from './options.js';
+import { type ArgumentSpec, command, type CommandSet } from '../../command.ts';
+import { loginOptions, userRoleOptions } from './options.ts';
 
 const name: ArgumentSpec = { name: 'name', required: true, description: 'Name of the user.' };
 
@@ -16,7 +16,7 @@ export const userCommands: CommandSet = {
       options: userRoleOptions,
       examples: ['lts user add anna --role administer --access access/admin'],
       exits: [],
-      handler: async () => (await import('./users.js')).addUser,
+      handler: async () => (await import('./users.ts')).addUser,
     }),
     command({
       path: ['user', 'list'],
@@ -25,7 +25,7 @@ export const userCommands: CommandSet = {
       options: {},
       examples: ['lts user list --access access/admin'],
       exits: [],
-      handler: async () => (await import('./users.js')).listUsers,
+      handler: async () => (await import('./users.ts')).listUsers,
     }),
     command({
       path: ['user', 'roles'],
@@ -34,7 +34,7 @@ export const userCommands: CommandSet = {
       options: userRoleOptions,
       examples: ['lts user roles anna --role read --role operate:shop --access access/admin'],
       exits: [],
-      handler: async () => (await import('./users.js')).setRoles,
+      handler: async () => (await import('./users.ts')).setRoles,
     }),
     command({
       path: ['user', 'password'],
@@ -43,7 +43,7 @@ export const userCommands: CommandSet = {
       options: {},
       examples: ['lts user password anna --access access/admin'],
       exits: [],
-      handler: async () => (await import('./users.js')).setPassword,
+      handler: async () => (await import('./users.ts')).setPassword,
     }),
     command({
       path: ['user', 'remove'],
@@ -52,7 +52,7 @@ export const userCommands: CommandSet = {
       options: {},
       examples: ['lts user remove anna --access access/admin'],
       exits: ['notFound'],
-      handler: async () => (await import('./users.js')).removeUser,
+      handler: async () => (await import('./users.ts')).removeUser,
     }),
     command({
       path: ['login'],
@@ -62,7 +62,7 @@ export const userCommands: CommandSet = {
       examples: ['lts login --name anna --out access/anna', 'lts job list --access access/anna'],
       timeout: '30s',
       exits: [],
-      handler: async () => (await import('./login.js')).logIn,
+      handler: async () => (await import('./login.ts')).logIn,
     }),
   ],
 };

@@ -1,15 +1,15 @@
 import { renameSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { accessFiles, checkAuthorities } from '../../../../shared/access/access-folder.js';
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import { openForwardingClient } from '../../../../shared/grpc/channel.js';
-import { systemClock } from '../../../../shared/time/clock.js';
-import type { ClientHandler } from '../../command.js';
-import { formatTime } from '../../output/output.js';
-import { readPasswords } from './read-passwords.js';
-import { UsageError } from '../../usage-error.js';
-import type { loginOptions } from './options.js';
+import { accessFiles, checkAuthorities } from '../../../../shared/access/access-folder.ts';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import { openForwardingClient } from '../../../../shared/grpc/channel.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
+import type { ClientHandler } from '../../command.ts';
+import { formatTime } from '../../output/output.ts';
+import { readPasswords } from './read-passwords.ts';
+import { UsageError } from '../../usage-error.ts';
+import type { loginOptions } from './options.ts';
 
 /** lts login: exchanges a password for a token. */
 export const logIn: ClientHandler<ValuesOf<typeof loginOptions>> = async ({ options, target, output }) => {

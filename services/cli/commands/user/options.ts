@@ -1,5 +1,5 @@
-import { path, text } from '../../../../shared/config/kinds.js';
-import { createTokenOptions } from '../access/options.js';
+import { path, text } from '../../../../shared/config/kinds.ts';
+import { createTokenOptions } from '../access/options.ts';
 
 export const userRoleOptions = {
   role: {

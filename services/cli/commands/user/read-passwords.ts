@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
-import { UsageError } from '../../usage-error.js';
+import { UsageError } from '../../usage-error.ts';
 
 /** A password to ask for. */
 export interface PasswordQuestion {

@@ -1,12 +1,12 @@
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import type { SetUserRequest } from '../../../../shared/grpc/generated/lts/v1/SetUserRequest.js';
-import type { SetUserResponse__Output } from '../../../../shared/grpc/generated/lts/v1/SetUserResponse.js';
-import type { ClientHandler } from '../../command.js';
-import { formatTime } from '../../output/output.js';
-import { readPasswords } from './read-passwords.js';
-import type { Target } from '../../target.js';
-import type { userRoleOptions } from './options.js';
-import { grantsInNamespace } from '../access/grants.js';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import type { SetUserRequest } from '../../../../shared/grpc/generated/lts/v1/SetUserRequest.ts';
+import type { SetUserResponse__Output } from '../../../../shared/grpc/generated/lts/v1/SetUserResponse.ts';
+import type { ClientHandler } from '../../command.ts';
+import { formatTime } from '../../output/output.ts';
+import { readPasswords } from './read-passwords.ts';
+import type { Target } from '../../target.ts';
+import type { userRoleOptions } from './options.ts';
+import { grantsInNamespace } from '../access/grants.ts';
 
 type Roles = ValuesOf<typeof userRoleOptions>;
 

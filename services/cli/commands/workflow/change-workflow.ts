@@ -1,15 +1,15 @@
-import type { ValuesOf } from '../../../../shared/config/settings.js';
-import type { ChangeWorkflowRequest } from '../../../../shared/grpc/generated/lts/v1/ChangeWorkflowRequest.js';
-import type { WorkflowChange } from '../../../../shared/grpc/generated/lts/v1/WorkflowChange.js';
-import { systemClock } from '../../../../shared/time/clock.js';
-import type { PlanRow } from '../../../../shared/rerun/plan.js';
-import type { ClientCall, ClientHandler } from '../../command.js';
-import type { ExitName } from '../../exit-codes.js';
-import { readInstance } from '../../runs/instances.js';
-import { shortName } from '../../output/output.js';
-import { parseTime } from '../../options/parse-time.js';
-import type { decisionOptions, holdOptions } from './options.js';
-import { printPlan, throwWithPlan } from '../../output/print-plan.js';
+import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import type { ChangeWorkflowRequest } from '../../../../shared/grpc/generated/lts/v1/ChangeWorkflowRequest.ts';
+import type { WorkflowChange } from '../../../../shared/grpc/generated/lts/v1/WorkflowChange.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
+import type { PlanRow } from '../../../../shared/rerun/plan.ts';
+import type { ClientCall, ClientHandler } from '../../command.ts';
+import type { ExitName } from '../../exit-codes.ts';
+import { readInstance } from '../../runs/instances.ts';
+import { shortName } from '../../output/output.ts';
+import { parseTime } from '../../options/parse-time.ts';
+import type { decisionOptions, holdOptions } from './options.ts';
+import { printPlan, throwWithPlan } from '../../output/print-plan.ts';
 
 /** lts workflow hold: keeps further steps from starting. */
 export const holdWorkflow: ClientHandler<ValuesOf<typeof holdOptions>> = (call) => {

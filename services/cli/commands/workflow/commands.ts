@@ -1,6 +1,6 @@
-import type { WorkflowChange } from '../../../../shared/grpc/generated/lts/v1/WorkflowChange.js';
-import { type ArgumentSpec, command, type CommandSet } from '../../command.js';
-import { decisionOptions, holdOptions, stepOptions, stepRetryOptions } from './options.js';
+import type { WorkflowChange } from '../../../../shared/grpc/generated/lts/v1/WorkflowChange.ts';
+import { type ArgumentSpec, command, type CommandSet } from '../../command.ts';
+import { decisionOptions, holdOptions, stepOptions, stepRetryOptions } from './options.ts';
 
 const run: ArgumentSpec = { name: 'instance-id', description: 'Id of the run of the workflow.', required: true };
 const step: ArgumentSpec = { name: 'step', description: 'Name of the step.', required: true };
@@ -43,7 +43,7 @@ export const workflowCommands: CommandSet = {
       options: holdOptions,
       examples: [`lts workflow hold ${id} --until +2h`],
       exits: ['notFound'],
-      handler: async () => (await import('./change-workflow.js')).holdWorkflow,
+      handler: async () => (await import('./change-workflow.ts')).holdWorkflow,
     }),
     command({
       path: ['workflow', 'release'],
@@ -52,7 +52,7 @@ export const workflowCommands: CommandSet = {
       options: {},
       examples: [`lts workflow release ${id}`],
       exits: ['notFound'],
-      handler: async () => (await import('./change-workflow.js')).changeWorkflow('WORKFLOW_CHANGE_RELEASE'),
+      handler: async () => (await import('./change-workflow.ts')).changeWorkflow('WORKFLOW_CHANGE_RELEASE'),
     }),
     ...stepVerbs.map(([word, change, description]) =>
       command({
@@ -62,7 +62,7 @@ export const workflowCommands: CommandSet = {
         options: word === 'retry' ? stepRetryOptions : stepOptions,
         examples: [`lts step ${word} ${id} check`],
         exits: ['notFound'],
-        handler: async () => (await import('./change-workflow.js')).changeWorkflow(change),
+        handler: async () => (await import('./change-workflow.ts')).changeWorkflow(change),
       }),
     ),
     ...decisionVerbs.map(([word, change, description]) =>
@@ -76,7 +76,7 @@ export const workflowCommands: CommandSet = {
         options: decisionOptions,
         examples: [`lts step ${word} ${id} check --comment "as agreed with Ada"`],
         exits: ['notFound'],
-        handler: async () => (await import('./change-workflow.js')).decideApproval(change),
+        handler: async () => (await import('./change-workflow.ts')).decideApproval(change),
       }),
     ),
   ],

@@ -1,4 +1,4 @@
-import { bool, text, verbatim } from '../../../../shared/config/kinds.js';
+import { bool, text, verbatim } from '../../../../shared/config/kinds.ts';
 
 export const holdOptions = {
   until: {

@@ -1,15 +1,15 @@
 import { type Document, isMap, isNode, isScalar, isSeq, type Node } from 'yaml';
-import { messageOfKind } from '../../../../shared/catalog/entries.js';
-import { catalogKinds } from '../../../../shared/catalog/kinds.js';
-import { parseYaml, YamlRefusal } from '../../../../shared/config/parse-yaml.js';
-import { messageOf } from '../../../../shared/errors/lts-error.js';
-import { jobMessage } from '../../../../shared/grpc/codecs/job-codec.js';
-import { readText } from '../../../../shared/text/read-text.js';
-import { maxDepth } from '../job-from-record.js';
-import { readInput } from '../../options/read-input.js';
-import { UsageError } from '../../usage-error.js';
-import { locateError } from './locate-error.js';
-import { YamlNodeError, YamlValues } from './yaml-values.js';
+import { messageOfKind } from '../../../../shared/catalog/entries.ts';
+import { catalogKinds } from '../../../../shared/catalog/kinds.ts';
+import { parseYaml, YamlRefusal } from '../../../../shared/config/parse-yaml.ts';
+import { messageOf } from '../../../../shared/errors/lts-error.ts';
+import { jobMessage } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { readText } from '../../../../shared/text/read-text.ts';
+import { maxDepth } from '../job-from-record.ts';
+import { readInput } from '../../options/read-input.ts';
+import { UsageError } from '../../usage-error.ts';
+import { locateError } from './locate-error.ts';
+import { YamlNodeError, YamlValues } from './yaml-values.ts';
 
 /** Maximum size of a file. */
 export const maxDefinitionsMiB = 4;

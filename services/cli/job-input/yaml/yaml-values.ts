@@ -13,8 +13,8 @@ import {
   visit,
   type YAMLMap,
 } from 'yaml';
-import { ExactNumber, isRounded } from '../../../../shared/text/exact-json.js';
-import { maxDepth, tooDeepMessage } from '../job-from-record.js';
+import { ExactNumber, isRounded } from '../../../../shared/text/exact-json.ts';
+import { maxDepth, tooDeepMessage } from '../job-from-record.ts';
 
 /** Maximum size of a file with its aliases expanded, in characters. */
 const maxExpandedSize = 64 * 1024 * 1024;

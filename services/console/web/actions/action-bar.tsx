@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
-import { t } from '../texts/texts.js';
-import { ActionControl, type OptionalAction } from './action.js';
-import { Menu } from './menu.js';
+import { t } from '../texts/texts.ts';
+import { ActionControl, type OptionalAction } from './action.tsx';
+import { Menu } from './menu.tsx';
 
 interface ActionBarProps {
   /** The action that has a button of its own. */

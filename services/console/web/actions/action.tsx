@@ -1,9 +1,9 @@
 import type { JSX } from 'preact';
-import { errorText } from '../components/dialog.js';
-import { Icon, type IconName } from '../components/icon.js';
-import { notify } from '../components/notice.js';
-import type { Method } from '../state/calls.js';
-import { denialReason } from '../state/session.js';
+import { errorText } from '../components/dialog.tsx';
+import { Icon, type IconName } from '../components/icon.tsx';
+import { notify } from '../components/notice.tsx';
+import type { Method } from '../state/calls.ts';
+import { denialReason } from '../state/session.ts';
 
 /** Something that a user can do with a run, a schedule or another object. It has either `run` or `href`. */
 export interface Action {

@@ -1,16 +1,16 @@
 import { type Signal, signal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { RepeatWarning } from '../components/ask-again.js';
-import { ask } from '../components/dialog.js';
-import { PayloadField } from '../components/payload.js';
-import { AgainChoice, extentOf, runAgain } from '../components/run-actions.js';
-import { stateOf } from '../components/state.js';
-import { fromBase64, textOfBytes, toBase64 } from '../payload.js';
-import { PlanOf, readRetryPlan } from '../plan/plan.js';
-import { type Coverage, CoverageChoice, coverageFields } from '../schedules/coverage-choice.js';
-import { call } from '../state/call.js';
-import type { Run } from '../state/calls.js';
-import { t } from '../texts/texts.js';
+import { RepeatWarning } from '../components/ask-again.tsx';
+import { ask } from '../components/dialog.tsx';
+import { PayloadField } from '../components/payload.tsx';
+import { AgainChoice, extentOf, runAgain } from '../components/run-actions.tsx';
+import { stateOf } from '../components/state.tsx';
+import { fromBase64, textOfBytes, toBase64 } from '../payload.ts';
+import { PlanOf, readRetryPlan } from '../plan/plan.tsx';
+import { type Coverage, CoverageChoice, coverageFields } from '../schedules/coverage-choice.tsx';
+import { call } from '../state/call.ts';
+import type { Run } from '../state/calls.ts';
+import { t } from '../texts/texts.ts';
 
 interface PayloadForm {
   run: Run;

@@ -1,8 +1,8 @@
-import { addressOf } from '../state/address.js';
-import type { Job } from '../state/calls.js';
-import { denialReason } from '../state/session.js';
-import { t } from '../texts/texts.js';
-import type { Action } from './action.js';
+import { addressOf } from '../state/address.ts';
+import type { Job } from '../state/calls.ts';
+import { denialReason } from '../state/session.ts';
+import { t } from '../texts/texts.ts';
+import type { Action } from './action.tsx';
 
 /** Opens a copy of a run's job, or else of a schedule. A copy needs all of the job, and so the right to see payloads. */
 export function duplicateAction(job: Job = {}, run?: string): Action | undefined {

@@ -1,9 +1,9 @@
-import { ask } from '../components/dialog.js';
-import { call } from '../state/call.js';
-import type { Run } from '../state/calls.js';
-import { changeTexts } from '../texts/change-texts.js';
-import type { Action } from './action.js';
-import { shownTaskId } from '../../../../shared/job/names/shown-task-id.js';
+import { ask } from '../components/dialog.tsx';
+import { call } from '../state/call.ts';
+import type { Run } from '../state/calls.ts';
+import { changeTexts } from '../texts/change-texts.ts';
+import type { Action } from './action.tsx';
+import { shownTaskId } from '../../../../shared/job/names/shown-task-id.ts';
 
 /** Erases the content of an ended run after a confirmation. */
 export function eraseAction({ instance_id = '', job }: Run): Action {

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { Icon } from '../components/icon.js';
-import { type Action, ActionControl, type OptionalAction } from './action.js';
+import { Icon } from '../components/icon.tsx';
+import { type Action, ActionControl, type OptionalAction } from './action.tsx';
 import '../style/actions.css';
 
 /** Distance of a menu from its button and from the edges of the window, in pixels. */

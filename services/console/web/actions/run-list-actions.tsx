@@ -1,16 +1,16 @@
 import type { JSX } from 'preact';
-import { cancelAll, cancelFound, retryAll, retryFound } from '../components/bulk-actions.js';
-import { filterOf } from '../components/run-filters.js';
-import { dismissAll, dismissRuns } from '../failures/dismiss.js';
-import { failureStateOf } from '../failures/failure-state.js';
-import { runAllBackoffsNow, runBackoffsNow } from '../failures/run-backoffs.js';
-import { saveRuns } from '../pages/save-runs.js';
-import { route } from '../state/address.js';
-import type { Request } from '../state/calls.js';
-import { findRuns } from '../state/find-all.js';
-import { t } from '../texts/texts.js';
-import type { Action } from './action.js';
-import { ActionBar } from './action-bar.js';
+import { cancelAll, cancelFound, retryAll, retryFound } from '../components/bulk-actions.tsx';
+import { filterOf } from '../components/run-filters.tsx';
+import { dismissAll, dismissRuns } from '../failures/dismiss.tsx';
+import { failureStateOf } from '../failures/failure-state.tsx';
+import { runAllBackoffsNow, runBackoffsNow } from '../failures/run-backoffs.tsx';
+import { saveRuns } from '../pages/save-runs.ts';
+import { route } from '../state/address.ts';
+import type { Request } from '../state/calls.ts';
+import { findRuns } from '../state/find-all.ts';
+import { t } from '../texts/texts.ts';
+import type { Action } from './action.tsx';
+import { ActionBar } from './action-bar.tsx';
 
 type Filter = Request<'AdminService/ListInstances'>;
 

@@ -1,12 +1,12 @@
-import { stepOfPart } from '../../../../shared/workflow/changed-steps.js';
-import { askAgain } from '../components/ask-again.js';
-import { isLive } from '../components/run-table.js';
-import { runAddress } from '../state/address.js';
-import type { Method, Run } from '../state/calls.js';
-import { repairableStates, stateOf } from '../state/run-states.js';
-import { t } from '../texts/texts.js';
-import { readOuterRuns } from '../workflow/outer-run.js';
-import type { Action } from './action.js';
+import { stepOfPart } from '../../../../shared/workflow/changed-steps.ts';
+import { askAgain } from '../components/ask-again.tsx';
+import { isLive } from '../components/run-table.tsx';
+import { runAddress } from '../state/address.ts';
+import type { Method, Run } from '../state/calls.ts';
+import { repairableStates, stateOf } from '../state/run-states.ts';
+import { t } from '../texts/texts.ts';
+import { readOuterRuns } from '../workflow/outer-run.ts';
+import type { Action } from './action.tsx';
 
 const stepChoices = ['fromHere', 'assume', 'skip'] as const;
 /** A way to go on from a step: run it again, mark it as succeeded, or skip it. */
@@ -55,7 +55,7 @@ async function askRepair(run: Run, outer: readonly Run[], choice?: StepChoice): 
   if (target === undefined || (target.isNested && choice !== undefined)) throw new Error(t.workflow.cannotRepair);
   const { workflow, step } = target;
   if (choice === undefined && repairableStates.includes(stateOf(workflow))) return askAgain(workflow, true);
-  const { readAndConfirmStepAction } = await import('../workflow/step-actions.js');
+  const { readAndConfirmStepAction } = await import('../workflow/step-actions.tsx');
   await readAndConfirmStepAction(workflow, choice ?? 'fromHere', step);
 }
 

@@ -1,9 +1,9 @@
 import type { JSX } from 'preact';
-import { ask } from '../components/dialog.js';
-import { call } from '../state/call.js';
-import { denialReason } from '../state/session.js';
-import { t } from '../texts/texts.js';
-import type { Problem } from './problems.js';
+import { ask } from '../components/dialog.tsx';
+import { call } from '../state/call.ts';
+import { denialReason } from '../state/session.ts';
+import { t } from '../texts/texts.ts';
+import type { Problem } from './problems.tsx';
 
 /** Button that ends STORE_REWOUND or STORE_MOVED. There is none for other problems, or if the user lacks the role. */
 export function AcknowledgeButton({

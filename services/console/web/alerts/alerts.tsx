@@ -1,26 +1,26 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Entry } from '../catalog/kind-view.js';
-import { type Deletion, EntryList, type EntryListProps } from '../catalog/entry-list.js';
-import { kindNamed } from '../catalog/kinds.js';
-import { errorText } from '../components/dialog.js';
-import { Icon } from '../components/icon.js';
-import { Loaded } from '../components/loaded.js';
-import { notify } from '../components/notice.js';
-import { type Column, Table } from '../components/table.js';
-import { Command, Time } from '../components/text.js';
-import { call } from '../state/call.js';
-import { num, type Response } from '../state/calls.js';
-import { useWatch } from '../state/live.js';
-import { denialReason } from '../state/session.js';
-import { now } from '../state/time.js';
-import { t } from '../texts/texts.js';
-import { Problems } from './problems.js';
-import { AcknowledgeButton } from './acknowledge.js';
-import { SilenceButton } from './silence.js';
-import { changeTexts } from '../texts/change-texts.js';
+import type { Entry } from '../catalog/kind-view.ts';
+import { type Deletion, EntryList, type EntryListProps } from '../catalog/entry-list.tsx';
+import { kindNamed } from '../catalog/kinds.ts';
+import { errorText } from '../components/dialog.tsx';
+import { Icon } from '../components/icon.tsx';
+import { Loaded } from '../components/loaded.tsx';
+import { notify } from '../components/notice.tsx';
+import { type Column, Table } from '../components/table.tsx';
+import { Command, Time } from '../components/text.tsx';
+import { call } from '../state/call.ts';
+import { num, type Response } from '../state/calls.ts';
+import { useWatch } from '../state/live.ts';
+import { denialReason } from '../state/session.ts';
+import { now } from '../state/time.ts';
+import { t } from '../texts/texts.ts';
+import { Problems } from './problems.tsx';
+import { AcknowledgeButton } from './acknowledge.tsx';
+import { SilenceButton } from './silence.tsx';
+import { changeTexts } from '../texts/change-texts.ts';
 
-export { CatalogPage } from '../catalog/entry-list.js';
+export { CatalogPage } from '../catalog/entry-list.tsx';
 
 type SentNotice = NonNullable<Response<'AlertService/ListNotices'>['notices']>[number];
 

@@ -1,21 +1,21 @@
 import type { ComponentChildren, JSX } from 'preact';
-import { causeText } from '../components/cause-name.js';
-import { inPlainWords } from '../plain-text.js';
-import { scheduleAddress } from '../state/address.js';
-import { briefHeadline, nameOfProblem } from '../failures/brief-problem.js';
-import { headlineOf, pageOf, type WordedProblem } from '../../../../shared/problems/problem-texts.js';
-import { Icon } from '../components/icon.js';
-import { Loaded } from '../components/loaded.js';
-import { MissingTrackers } from '../components/missing.js';
-import { Original, Time } from '../components/text.js';
-import { reasonText } from '../components/wait-causes.js';
-import { formatDistance, formatFullTime } from '../format.js';
-import { num, type Response } from '../state/calls.js';
-import { connection, useWatch } from '../state/live.js';
-import { preferences } from '../state/preferences.js';
-import { now } from '../state/time.js';
-import { t } from '../texts/texts.js';
-import { byCause, ofFailures } from './same-cause.js';
+import { causeText } from '../components/cause-name.tsx';
+import { inPlainWords } from '../plain-text.ts';
+import { scheduleAddress } from '../state/address.ts';
+import { briefHeadline, nameOfProblem } from '../failures/brief-problem.ts';
+import { headlineOf, pageOf, type WordedProblem } from '../../../../shared/problems/problem-texts.ts';
+import { Icon } from '../components/icon.tsx';
+import { Loaded } from '../components/loaded.tsx';
+import { MissingTrackers } from '../components/missing.tsx';
+import { Original, Time } from '../components/text.tsx';
+import { reasonText } from '../components/wait-causes.tsx';
+import { formatDistance, formatFullTime } from '../format.ts';
+import { num, type Response } from '../state/calls.ts';
+import { connection, useWatch } from '../state/live.ts';
+import { preferences } from '../state/preferences.ts';
+import { now } from '../state/time.ts';
+import { t } from '../texts/texts.ts';
+import { byCause, ofFailures } from './same-cause.ts';
 
 export type Problem = NonNullable<Response<'AlertService/ListProblems'>['problems']>[number];
 

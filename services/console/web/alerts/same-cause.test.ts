@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { byCause } from './same-cause.js';
+import { byCause } from './same-cause.ts';
 
 it('gives one line to a group without workers, one to an error of several schedules, and one to each approval', () => {
   const problems = [

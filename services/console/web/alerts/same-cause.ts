@@ -1,5 +1,5 @@
-import { commonText, isBareCode } from '../../../../shared/problems/common-text.js';
-import type { Problem } from './problems.js';
+import { commonText, isBareCode } from '../../../../shared/problems/common-text.ts';
+import type { Problem } from './problems.tsx';
 
 /** Kinds that follow from a group that is paused or has no worker. */
 const ofStoppedGroup: readonly string[] = [

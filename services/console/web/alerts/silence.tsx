@@ -1,17 +1,17 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { problemKind } from '../../../../shared/problems/problem-kinds.js';
-import { parseDuration } from '../../../../shared/time/duration.js';
-import { mayWrite } from '../catalog/kind-view.js';
-import { kindNamed } from '../catalog/kinds.js';
-import { ask } from '../components/dialog.js';
-import { TextField } from '../components/field.js';
-import { formatTime } from '../format.js';
-import { call } from '../state/call.js';
-import { num } from '../state/calls.js';
-import { now } from '../state/time.js';
-import { t } from '../texts/texts.js';
-import { describeProblem, type Problem } from './problems.js';
+import { problemKind } from '../../../../shared/problems/problem-kinds.ts';
+import { parseDuration } from '../../../../shared/time/duration.ts';
+import { mayWrite } from '../catalog/kind-view.ts';
+import { kindNamed } from '../catalog/kinds.ts';
+import { ask } from '../components/dialog.tsx';
+import { TextField } from '../components/field.tsx';
+import { formatTime } from '../format.ts';
+import { call } from '../state/call.ts';
+import { num } from '../state/calls.ts';
+import { now } from '../state/time.ts';
+import { t } from '../texts/texts.ts';
+import { describeProblem, type Problem } from './problems.tsx';
 
 interface Typed {
   duration: string;

@@ -1,14 +1,14 @@
 import type { JSX } from 'preact';
-import { Loaded } from '../components/loaded.js';
-import { addressOf, route } from '../state/address.js';
-import { num, type Response } from '../state/calls.js';
-import { useWatch } from '../state/live.js';
-import { preferences } from '../state/preferences.js';
-import { t } from '../texts/texts.js';
-import { askEntry, EntryList } from './entry-list.js';
-import { kindNamed } from './kinds.js';
-import { changeTexts } from '../texts/change-texts.js';
-import { mayWrite } from './kind-view.js';
+import { Loaded } from '../components/loaded.tsx';
+import { addressOf, route } from '../state/address.ts';
+import { num, type Response } from '../state/calls.ts';
+import { useWatch } from '../state/live.ts';
+import { preferences } from '../state/preferences.ts';
+import { t } from '../texts/texts.ts';
+import { askEntry, EntryList } from './entry-list.tsx';
+import { kindNamed } from './kinds.ts';
+import { changeTexts } from '../texts/change-texts.ts';
+import { mayWrite } from './kind-view.ts';
 
 type Day = NonNullable<Response<'ScheduleService/PreviewCalendar'>['days']>[number];
 

@@ -1,7 +1,7 @@
-import { firstRules } from '../../../../shared/catalog/first-rules.js';
-import { inNamespace } from '../../../../shared/namespace/names.js';
-import { call } from '../state/call.js';
-import { namespace } from '../state/namespace.js';
+import { firstRules } from '../../../../shared/catalog/first-rules.ts';
+import { inNamespace } from '../../../../shared/namespace/names.ts';
+import { call } from '../state/call.ts';
+import { namespace } from '../state/namespace.ts';
 
 /** Adds a channel to the rules of `lts alert setup`, which are made if they do not exist. */
 export async function addToFirstRules(channel: string): Promise<undefined> {

@@ -1,13 +1,13 @@
-import { formatDuration, parseDuration } from '../../../../shared/time/duration.js';
-import { minuteText, timeOf } from '../components/run-filters.js';
-import { filledPairs } from '../forms/draft.js';
-import { pairsProblem, type Problem } from '../forms/problems.js';
-import { Unparsed } from '../forms/values.js';
-import type { Failure } from '../state/call.js';
-import { f } from '../texts/form-texts.js';
-import { t } from '../texts/texts.js';
-import type { FieldForm, FieldView, KindView, Values } from './kind-view.js';
-import { titleOfField } from './kinds.js';
+import { formatDuration, parseDuration } from '../../../../shared/time/duration.ts';
+import { minuteText, timeOf } from '../components/run-filters.tsx';
+import { filledPairs } from '../forms/draft.ts';
+import { pairsProblem, type Problem } from '../forms/problems.ts';
+import { Unparsed } from '../forms/values.ts';
+import type { Failure } from '../state/call.ts';
+import { f } from '../texts/form-texts.ts';
+import { t } from '../texts/texts.ts';
+import type { FieldForm, FieldView, KindView, Values } from './kind-view.ts';
+import { titleOfField } from './kinds.ts';
 
 /** Key of the entry's name in a draft. No field can have it. */
 export const nameKey = 'entry-name';

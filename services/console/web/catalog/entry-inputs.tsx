@@ -1,17 +1,17 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { Icon } from '../components/icon.js';
-import { focusInput } from '../forms/form-state.js';
-import { type Control, Note } from '../forms/inputs.js';
-import type { Problem } from '../forms/problems.js';
-import { Rows } from '../forms/rows.js';
-import { isSame, Unparsed, withValue } from '../forms/values.js';
-import { useWatch } from '../state/live.js';
-import { changeTexts } from '../texts/change-texts.js';
-import { f } from '../texts/form-texts.js';
-import { t } from '../texts/texts.js';
-import { type TextForm, textForms } from './entry-draft.js';
-import type { FieldView, Values } from './kind-view.js';
+import { Icon } from '../components/icon.tsx';
+import { focusInput } from '../forms/form-state.ts';
+import { type Control, Note } from '../forms/inputs.tsx';
+import type { Problem } from '../forms/problems.ts';
+import { Rows } from '../forms/rows.tsx';
+import { isSame, Unparsed, withValue } from '../forms/values.ts';
+import { useWatch } from '../state/live.ts';
+import { changeTexts } from '../texts/change-texts.ts';
+import { f } from '../texts/form-texts.ts';
+import { t } from '../texts/texts.ts';
+import { type TextForm, textForms } from './entry-draft.ts';
+import type { FieldView, Values } from './kind-view.ts';
 
 interface InputProps {
   field: FieldView;

@@ -1,19 +1,19 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { ActionBar } from '../actions/action-bar.js';
-import type { CalendarRule } from '../../../../shared/grpc/generated/lts/v1/CalendarRule.js';
-import { ask, type Confirmation, errorText } from '../components/dialog.js';
-import { Loaded } from '../components/loaded.js';
-import { type Column, Table } from '../components/table.js';
-import { RelativeTime, Time } from '../components/text.js';
-import { formatCount, formatDuration, shortened } from '../format.js';
-import { call } from '../state/call.js';
-import { num } from '../state/calls.js';
-import { useWatch } from '../state/live.js';
-import { t } from '../texts/texts.js';
-import { type Entry, type FieldForm, type KindView, mayWrite, type Values } from './kind-view.js';
-import { allKinds, kindNamed, titleOfField, titleOfKind } from './kinds.js';
-import { notify } from '../components/notice.js';
+import { ActionBar } from '../actions/action-bar.tsx';
+import type { CalendarRule } from '../../../../shared/grpc/generated/lts/v1/CalendarRule.ts';
+import { ask, type Confirmation, errorText } from '../components/dialog.tsx';
+import { Loaded } from '../components/loaded.tsx';
+import { type Column, Table } from '../components/table.tsx';
+import { RelativeTime, Time } from '../components/text.tsx';
+import { formatCount, formatDuration, shortened } from '../format.ts';
+import { call } from '../state/call.ts';
+import { num } from '../state/calls.ts';
+import { useWatch } from '../state/live.ts';
+import { t } from '../texts/texts.ts';
+import { type Entry, type FieldForm, type KindView, mayWrite, type Values } from './kind-view.ts';
+import { allKinds, kindNamed, titleOfField, titleOfKind } from './kinds.ts';
+import { notify } from '../components/notice.tsx';
 
 export interface EntryListProps {
   kind: KindView;
@@ -35,7 +35,7 @@ const maxListedRules = 5;
 
 /** Loads and opens the form of an entry, or of a new one. */
 export function askEntry(kind: KindView, entry?: Entry, changes: Values = {}): void {
-  import('./entry-form.js').then(
+  import('./entry-form.tsx').then(
     ({ openEntryForm }) => openEntryForm({ kind, entry, changes }),
     (error: unknown) => notify({ text: errorText(error), isBad: true }),
   );

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { type KindView, mayWrite } from './kind-view.js';
+import { type KindView, mayWrite } from './kind-view.ts';
 
 const kind = (field: string, ...writableGroups: string[]): KindView => ({
   name: 'thing',

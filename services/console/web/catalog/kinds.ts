@@ -1,6 +1,6 @@
-import { session } from '../state/session.js';
-import { t } from '../texts/texts.js';
-import type { KindView } from './kind-view.js';
+import { session } from '../state/session.ts';
+import { t } from '../texts/texts.ts';
+import type { KindView } from './kind-view.ts';
 
 export function allKinds(): readonly KindView[] {
   return session.value?.kinds ?? [];

@@ -1,12 +1,12 @@
 import type { JSX } from 'preact';
-import { call, CallError } from '../state/call.js';
-import type { Request, Schedule } from '../state/calls.js';
-import { findSchedules } from '../state/find-all.js';
-import { t } from '../texts/texts.js';
-import { ActionButton, ask, errorText } from './dialog.js';
-import { groupsOf } from './names.js';
-import { type Notice, notify } from './notice.js';
-import { prefixChoice } from './text-choice.js';
+import { call, CallError } from '../state/call.ts';
+import type { Request, Schedule } from '../state/calls.ts';
+import { findSchedules } from '../state/find-all.ts';
+import { t } from '../texts/texts.ts';
+import { ActionButton, ask, errorText } from './dialog.tsx';
+import { groupsOf } from './names.tsx';
+import { type Notice, notify } from './notice.tsx';
+import { prefixChoice } from './text-choice.tsx';
 
 const changes = {
   suspend: { method: 'ScheduleService/SuspendSchedule', state: 'SCHEDULE_STATE_ACTIVE' },

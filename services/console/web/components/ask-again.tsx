@@ -1,14 +1,14 @@
 import { computed, type Signal, signal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { type PlanRow, undoneStepsIn } from '../../../../shared/rerun/plan.js';
-import { PlanOf, readRetryPlan } from '../plan/plan.js';
-import type { Run } from '../state/calls.js';
-import { changeTexts } from '../texts/change-texts.js';
-import { t } from '../texts/texts.js';
-import { ask } from './dialog.js';
-import { nameWithPeriod } from './names.js';
-import { extentOf, runAgain } from './run-actions.js';
-import { stateOf } from './state.js';
+import { type PlanRow, undoneStepsIn } from '../../../../shared/rerun/plan.ts';
+import { PlanOf, readRetryPlan } from '../plan/plan.tsx';
+import type { Run } from '../state/calls.ts';
+import { changeTexts } from '../texts/change-texts.ts';
+import { t } from '../texts/texts.ts';
+import { ask } from './dialog.tsx';
+import { nameWithPeriod } from './names.tsx';
+import { extentOf, runAgain } from './run-actions.tsx';
+import { stateOf } from './state.tsx';
 
 export function RepeatWarning({ run }: { run: Run }): JSX.Element {
   return <p class="warn">{stateOf(run) === 'SUCCEEDED' ? changeTexts.repeatsSuccess : changeTexts.repeatsAll}</p>;

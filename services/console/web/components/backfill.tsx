@@ -1,15 +1,15 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { formatCount, formatFullTime } from '../format.js';
-import { call } from '../state/call.js';
-import { num } from '../state/calls.js';
-import { t } from '../texts/texts.js';
-import { ask, errorText } from './dialog.js';
-import { TextField } from './field.js';
-import { parseWallTime, wallTime } from '../zones.js';
-import { Plan } from '../plan/plan.js';
-import { type PlanRow, remark } from '../../../../shared/rerun/plan.js';
-import { newId } from '../state/new-id.js';
+import { formatCount, formatFullTime } from '../format.ts';
+import { call } from '../state/call.ts';
+import { num } from '../state/calls.ts';
+import { t } from '../texts/texts.ts';
+import { ask, errorText } from './dialog.tsx';
+import { TextField } from './field.tsx';
+import { parseWallTime, wallTime } from '../zones.ts';
+import { Plan } from '../plan/plan.tsx';
+import { type PlanRow, remark } from '../../../../shared/rerun/plan.ts';
+import { newId } from '../state/new-id.ts';
 
 interface Period {
   zone: string;

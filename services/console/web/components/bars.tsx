@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
-import { formatCount } from '../format.js';
-import { t } from '../texts/texts.js';
+import { formatCount } from '../format.ts';
+import { t } from '../texts/texts.ts';
 
 const [width, gap, height] = [4, 1, 22] as const;
 

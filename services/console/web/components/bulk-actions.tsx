@@ -1,21 +1,21 @@
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { formatCount } from '../format.js';
-import { addressOf, navigate } from '../state/address.js';
-import { call } from '../state/call.js';
-import { num, type Request, type Run } from '../state/calls.js';
-import { findRuns } from '../state/find-all.js';
-import { eachPage, requestOf, type Rerun, startRuns } from '../state/reruns.js';
-import { t } from '../texts/texts.js';
-import { ask, errorText } from './dialog.js';
-import { groupsOf, Names } from './names.js';
-import { type Notice, notify } from './notice.js';
-import { AgainChoice, cancelEach, runSeveralAgain } from './run-actions.js';
-import { minuteText } from './run-filters.js';
-import { type StateName, stateOf } from './state.js';
-import { prefixChoice } from './text-choice.js';
-import { BulkPlan, type ReadPlans } from '../plan/bulk-plan.js';
-import { type PlanRow, remark } from '../../../../shared/rerun/plan.js';
+import { formatCount } from '../format.ts';
+import { addressOf, navigate } from '../state/address.ts';
+import { call } from '../state/call.ts';
+import { num, type Request, type Run } from '../state/calls.ts';
+import { findRuns } from '../state/find-all.ts';
+import { eachPage, requestOf, type Rerun, startRuns } from '../state/reruns.ts';
+import { t } from '../texts/texts.ts';
+import { ask, errorText } from './dialog.tsx';
+import { groupsOf, Names } from './names.tsx';
+import { type Notice, notify } from './notice.tsx';
+import { AgainChoice, cancelEach, runSeveralAgain } from './run-actions.tsx';
+import { minuteText } from './run-filters.tsx';
+import { type StateName, stateOf } from './state.tsx';
+import { prefixChoice } from './text-choice.tsx';
+import { BulkPlan, type ReadPlans } from '../plan/bulk-plan.tsx';
+import { type PlanRow, remark } from '../../../../shared/rerun/plan.ts';
 
 /** Returns the chosen groups, or all groups if none is chosen. */
 export async function groupsFor(chosen: readonly string[]): Promise<readonly string[]> {

@@ -1,13 +1,13 @@
 import type { JSX } from 'preact';
-import { readDecision } from '../../../../shared/workflow/decision.js';
-import { errorOf, scriptErrorLines } from '../../../../shared/problems/common-text.js';
-import { formatType, shortened } from '../format.js';
-import { scheduleAddress } from '../state/address.js';
-import { type Cause, type Run } from '../state/calls.js';
-import { useWatch } from '../state/live.js';
-import { t } from '../texts/texts.js';
-import { Icon } from './icon.js';
-import { badStates, stateOf } from './state.js';
+import { readDecision } from '../../../../shared/workflow/decision.ts';
+import { errorOf, scriptErrorLines } from '../../../../shared/problems/common-text.ts';
+import { formatType, shortened } from '../format.ts';
+import { scheduleAddress } from '../state/address.ts';
+import { type Cause, type Run } from '../state/calls.ts';
+import { useWatch } from '../state/live.ts';
+import { t } from '../texts/texts.ts';
+import { Icon } from './icon.tsx';
+import { badStates, stateOf } from './state.tsx';
 
 /** Returns the cause of a failure in one line. */
 export function causeText(run: Pick<Run, 'state' | 'message'>): string {

@@ -1,13 +1,13 @@
 import { effect, type ReadonlySignal, signal } from '@preact/signals';
-import { withoutCommands } from '../plain-text.js';
+import { withoutCommands } from '../plain-text.ts';
 import { type ComponentChildren, createContext, type JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { type Consent, forceAdvice, undoneAdvice } from '../../../../shared/errors/force-advice.js';
-import { route } from '../state/address.js';
-import type { Method } from '../state/calls.js';
-import { denialReason, session } from '../state/session.js';
-import { t } from '../texts/texts.js';
-import { type Notice, notify } from './notice.js';
+import { type Consent, forceAdvice, undoneAdvice } from '../../../../shared/errors/force-advice.ts';
+import { route } from '../state/address.ts';
+import type { Method } from '../state/calls.ts';
+import { denialReason, session } from '../state/session.ts';
+import { t } from '../texts/texts.ts';
+import { type Notice, notify } from './notice.tsx';
 
 /** Returns the message of an error. */
 export function errorText(error: unknown): string {

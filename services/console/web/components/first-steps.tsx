@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
-import { denialReason } from '../state/session.js';
-import { t } from '../texts/texts.js';
-import { Command } from './text.js';
+import { denialReason } from '../state/session.ts';
+import { t } from '../texts/texts.ts';
+import { Command } from './text.tsx';
 
 /** Getting-started hints, shown while nothing has run yet. */
 export function FirstSteps(): JSX.Element {

@@ -1,18 +1,18 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { FailureCount, ProblemCount } from '../failures/nav-count.js';
-import { escapeInvisible } from '../format.js';
-import { mainPages, route } from '../state/address.js';
-import { send } from '../state/call.js';
-import { connection, pause } from '../state/live.js';
-import { clearSession, session } from '../state/session.js';
-import { t } from '../texts/texts.js';
-import { Icon } from './icon.js';
-import { openGlobalSearch } from './global-search.js';
-import { openKeyHelp } from './keys.js';
-import { NamespaceChooser } from './namespace-chooser.js';
-import { PreferenceFields } from './preference-fields.js';
-import { Time } from './text.js';
+import { FailureCount, ProblemCount } from '../failures/nav-count.tsx';
+import { escapeInvisible } from '../format.ts';
+import { mainPages, route } from '../state/address.ts';
+import { send } from '../state/call.ts';
+import { connection, pause } from '../state/live.ts';
+import { clearSession, session } from '../state/session.ts';
+import { t } from '../texts/texts.ts';
+import { Icon } from './icon.tsx';
+import { openGlobalSearch } from './global-search.tsx';
+import { openKeyHelp } from './keys.tsx';
+import { NamespaceChooser } from './namespace-chooser.tsx';
+import { PreferenceFields } from './preference-fields.tsx';
+import { Time } from './text.tsx';
 
 const icons = {
   home: 'home',

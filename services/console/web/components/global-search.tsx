@@ -1,14 +1,14 @@
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import { addressOf, navigate, mainPages, runAddress, scheduleAddress } from '../state/address.js';
-import { call } from '../state/call.js';
-import type { Job } from '../state/calls.js';
-import { t } from '../texts/texts.js';
-import { Dialog } from './dialog.js';
-import { Icon, type IconName } from './icon.js';
-import { stateIcons, stateOf } from './state.js';
-import { shownTaskId } from '../../../../shared/job/names/shown-task-id.js';
+import { addressOf, navigate, mainPages, runAddress, scheduleAddress } from '../state/address.ts';
+import { call } from '../state/call.ts';
+import type { Job } from '../state/calls.ts';
+import { t } from '../texts/texts.ts';
+import { Dialog } from './dialog.tsx';
+import { Icon, type IconName } from './icon.tsx';
+import { stateIcons, stateOf } from './state.tsx';
+import { shownTaskId } from '../../../../shared/job/names/shown-task-id.ts';
 
 /** An entry of the global search, with the page that it opens. */
 interface SearchEntry {

@@ -1,8 +1,8 @@
 import type { JSX } from 'preact';
-import type { Queue } from '../state/calls.js';
-import { useWatch } from '../state/live.js';
-import { t } from '../texts/texts.js';
-import { whyGroupWaits } from './run-table.js';
+import type { Queue } from '../state/calls.ts';
+import { useWatch } from '../state/live.ts';
+import { t } from '../texts/texts.ts';
+import { whyGroupWaits } from './run-table.tsx';
 
 /** Wait reasons that are only consequences of another cause, and say nothing about the group. */
 const secondaryReasons = ['WAIT_REASON_BEHIND_OTHERS', 'WAIT_REASON_SAME_TASK_RUNNING'];

@@ -1,14 +1,14 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { formatCount, formatDuration, formatTime } from '../format.js';
-import { addressOf, route, setQuery } from '../state/address.js';
-import { num, type Response } from '../state/calls.js';
-import { useWatch } from '../state/live.js';
-import { now } from '../state/time.js';
-import { t } from '../texts/texts.js';
-import { Loaded } from './loaded.js';
-import { Plot } from './plot.js';
-import { minuteText } from './run-filters.js';
+import { formatCount, formatDuration, formatTime } from '../format.ts';
+import { addressOf, route, setQuery } from '../state/address.ts';
+import { num, type Response } from '../state/calls.ts';
+import { useWatch } from '../state/live.ts';
+import { now } from '../state/time.ts';
+import { t } from '../texts/texts.ts';
+import { Loaded } from './loaded.tsx';
+import { Plot } from './plot.tsx';
+import { minuteText } from './run-filters.tsx';
 
 type Series = Response<'StatisticsService/GetSeries'>;
 type Numbers = NonNullable<NonNullable<Series['points']>[number]['numbers']>;

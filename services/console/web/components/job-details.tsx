@@ -1,8 +1,8 @@
 import type { JSX } from 'preact';
-import type { JobViewProps } from '../forms/job-view.js';
-import { onDemand } from './on-demand.js';
+import type { JobViewProps } from '../forms/job-view.tsx';
+import { onDemand } from './on-demand.tsx';
 
-const WithJobView = onDemand(() => import('../forms/job-view.js'));
+const WithJobView = onDemand(() => import('../forms/job-view.tsx'));
 
 /** Shows the job of a run, a schedule or a step. */
 export function JobDetails(props: JobViewProps): JSX.Element {

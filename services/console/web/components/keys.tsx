@@ -1,10 +1,10 @@
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { navigate } from '../state/address.js';
-import { connection, pause, refresh } from '../state/live.js';
-import { t } from '../texts/texts.js';
-import { Dialog } from './dialog.js';
-import { openGlobalSearch } from './global-search.js';
+import { navigate } from '../state/address.ts';
+import { connection, pause, refresh } from '../state/live.ts';
+import { t } from '../texts/texts.ts';
+import { Dialog } from './dialog.tsx';
+import { openGlobalSearch } from './global-search.tsx';
 
 const isHelpOpen = signal(false);
 

@@ -1,10 +1,10 @@
 import type { ComponentChildren, JSX } from 'preact';
-import { route } from '../state/address.js';
-import type { Watched } from '../state/live.js';
-import { t } from '../texts/texts.js';
-import { Icon } from './icon.js';
-import { timeOf } from './run-filters.js';
-import { Time } from './text.js';
+import { route } from '../state/address.ts';
+import type { Watched } from '../state/live.ts';
+import { t } from '../texts/texts.ts';
+import { Icon } from './icon.tsx';
+import { timeOf } from './run-filters.tsx';
+import { Time } from './text.tsx';
 
 /** Codes of transient failures. All others are final answers, such as that there is no such run. */
 const transientCodes = ['unavailable', 'deadline_exceeded', 'resource_exhausted', 'unknown', 'internal'];

@@ -1,12 +1,12 @@
 import type { JSX } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { formatCount, formatFullTime, formatLogTime } from '../format.js';
-import { route, setQuery } from '../state/address.js';
-import { type LogLine, num } from '../state/calls.js';
-import { t } from '../texts/texts.js';
-import { errorText } from './dialog.js';
-import { useFollowEnd } from '../state/follow-end.js';
-import { earlierLines, type LogSelector, useLogPages, wholeLog } from '../state/log-pages.js';
+import { formatCount, formatFullTime, formatLogTime } from '../format.ts';
+import { route, setQuery } from '../state/address.ts';
+import { type LogLine, num } from '../state/calls.ts';
+import { t } from '../texts/texts.ts';
+import { errorText } from './dialog.tsx';
+import { useFollowEnd } from '../state/follow-end.ts';
+import { earlierLines, type LogSelector, useLogPages, wholeLog } from '../state/log-pages.ts';
 
 /** Pages kept while a log grows: when it is followed, when it is also filtered, and when the user has scrolled up. */
 const keptPages = { followed: 2, filtered: 5, read: 100 };

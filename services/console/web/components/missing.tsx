@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
-import { t } from '../texts/texts.js';
-import { Icon } from './icon.js';
+import { t } from '../texts/texts.ts';
+import { Icon } from './icon.tsx';
 
 /** Warning that the data of some trackers is missing, because they did not answer. */
 export function MissingTrackers({ addresses }: { addresses: readonly string[] }): JSX.Element | null {

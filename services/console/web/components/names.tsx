@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
-import type { Job, Run } from '../state/calls.js';
-import { t } from '../texts/texts.js';
-import { shownTaskId } from '../../../../shared/job/names/shown-task-id.js';
+import type { Job, Run } from '../state/calls.ts';
+import { t } from '../texts/texts.ts';
+import { shownTaskId } from '../../../../shared/job/names/shown-task-id.ts';
 
 /** A run or a schedule. */
 export type WithJob = Pick<Run, 'job' | 'period'>;

@@ -1,12 +1,12 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { setQuery } from '../state/address.js';
-import { send } from '../state/call.js';
-import type { Response } from '../state/calls.js';
-import { namespace } from '../state/namespace.js';
-import { setPreferences } from '../state/preferences.js';
-import { denialReason } from '../state/session.js';
-import { t } from '../texts/texts.js';
+import { setQuery } from '../state/address.ts';
+import { send } from '../state/call.ts';
+import type { Response } from '../state/calls.ts';
+import { namespace } from '../state/namespace.ts';
+import { setPreferences } from '../state/preferences.ts';
+import { denialReason } from '../state/session.ts';
+import { t } from '../texts/texts.ts';
 
 /** Reads the namespaces of all groups that the user may see. */
 async function readNamespaces(): Promise<string[]> {

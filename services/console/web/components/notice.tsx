@@ -1,8 +1,8 @@
 import { signal } from '@preact/signals';
-import { withoutCommands } from '../plain-text.js';
+import { withoutCommands } from '../plain-text.ts';
 import type { JSX } from 'preact';
-import { t } from '../texts/texts.js';
-import { Icon } from './icon.js';
+import { t } from '../texts/texts.ts';
+import { Icon } from './icon.tsx';
 
 /** A notification with the result of an action. */
 export interface Notice {

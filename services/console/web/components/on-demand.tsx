@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { t } from '../texts/texts.js';
+import { t } from '../texts/texts.ts';
 
 type With<Module> = (props: { children: (module: Module) => JSX.Element }) => JSX.Element;
 
@@ -21,18 +21,18 @@ export function onDemand<Module>(load: () => Promise<Module>): With<Module> {
   };
 }
 
-export const WithWorkflows = onDemand(() => import('../workflow/views.js'));
-export const WithRuns = onDemand(() => import('../pages/runs.js'));
-export const WithFailures = onDemand(() => import('../pages/failures.js'));
-export const WithRun = onDemand(() => import('../pages/run.js'));
-export const WithJobForms = onDemand(() => import('../forms/new.js'));
-export const WithSettings = onDemand(() => import('../pages/settings.js'));
-export const WithAlerts = onDemand(() => import('../alerts/alerts.js'));
-export const WithAudit = onDemand(() => import('../pages/audit.js'));
-export const WithReruns = onDemand(() => import('../pages/rerun.js'));
-export const WithCalendars = onDemand(() => import('../catalog/calendars.js'));
-export const WithNodes = onDemand(() => import('../pages/nodes.js'));
-export const WithTypes = onDemand(() => import('../pages/types.js'));
-export const WithGroups = onDemand(() => import('../pages/groups.js'));
-export const WithSchedules = onDemand(() => import('../schedules/pages.js'));
-export const WithScheduleForm = onDemand(() => import('../forms/edit.js'));
+export const WithWorkflows = onDemand(() => import('../workflow/views.ts'));
+export const WithRuns = onDemand(() => import('../pages/runs.tsx'));
+export const WithFailures = onDemand(() => import('../pages/failures.tsx'));
+export const WithRun = onDemand(() => import('../pages/run.tsx'));
+export const WithJobForms = onDemand(() => import('../forms/new.tsx'));
+export const WithSettings = onDemand(() => import('../pages/settings.tsx'));
+export const WithAlerts = onDemand(() => import('../alerts/alerts.tsx'));
+export const WithAudit = onDemand(() => import('../pages/audit.tsx'));
+export const WithReruns = onDemand(() => import('../pages/rerun.tsx'));
+export const WithCalendars = onDemand(() => import('../catalog/calendars.tsx'));
+export const WithNodes = onDemand(() => import('../pages/nodes.tsx'));
+export const WithTypes = onDemand(() => import('../pages/types.tsx'));
+export const WithGroups = onDemand(() => import('../pages/groups.tsx'));
+export const WithSchedules = onDemand(() => import('../schedules/pages.ts'));
+export const WithScheduleForm = onDemand(() => import('../forms/edit.tsx'));

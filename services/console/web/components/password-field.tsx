@@ -1,6 +1,6 @@
 import type { JSX, TargetedInputEvent } from 'preact';
 import { useState } from 'preact/hooks';
-import { t } from '../texts/texts.js';
+import { t } from '../texts/texts.ts';
 
 /** Password input with a button that reveals it. */
 export function PasswordField(props: {

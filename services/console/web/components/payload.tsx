@@ -1,9 +1,9 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { formatSize } from '../format.js';
-import { fromBase64, hexOf, jsonProblem, looksLikeJson, prettyJson, textOfBytes } from '../payload.js';
-import { t } from '../texts/texts.js';
-import { Block, CopyButton } from './text.js';
+import { formatSize } from '../format.ts';
+import { fromBase64, hexOf, jsonProblem, looksLikeJson, prettyJson, textOfBytes } from '../payload.ts';
+import { t } from '../texts/texts.ts';
+import { Block, CopyButton } from './text.tsx';
 
 /** Maximum bytes shown. Longer payloads are cut. */
 const maxShownBytes = 64 * 1_024;

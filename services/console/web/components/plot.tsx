@@ -1,5 +1,5 @@
 import type { ComponentChildren, JSX } from 'preact';
-import { formatCount, formatTime } from '../format.js';
+import { formatCount, formatTime } from '../format.ts';
 
 /** Returns the first round number from `max` on whose half is whole. */
 function topOf(max: number): number {

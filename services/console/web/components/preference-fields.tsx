@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
-import { setPreferences, preferences } from '../state/preferences.js';
-import { t } from '../texts/texts.js';
+import { setPreferences, preferences } from '../state/preferences.ts';
+import { t } from '../texts/texts.ts';
 
 /** Fields for the user's theme, language and time zone. */
 export function PreferenceFields(): JSX.Element {

@@ -1,17 +1,17 @@
 import { type Signal, signal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { call } from '../state/call.js';
-import { num, type Request, type Response, type Run } from '../state/calls.js';
-import { runAddress } from '../state/address.js';
-import { t } from '../texts/texts.js';
-import { ask, errorText } from './dialog.js';
-import { Names } from './names.js';
-import type { Notice } from './notice.js';
-import { reasonText } from './wait-causes.js';
-import { runNamedIn } from '../../../../shared/workflow/step-elsewhere.js';
-import { remark } from '../../../../shared/rerun/plan.js';
-import { BulkPlan, type ReadPlans } from '../plan/bulk-plan.js';
-import { readRetryPlan } from '../plan/plan.js';
+import { call } from '../state/call.ts';
+import { num, type Request, type Response, type Run } from '../state/calls.ts';
+import { runAddress } from '../state/address.ts';
+import { t } from '../texts/texts.ts';
+import { ask, errorText } from './dialog.tsx';
+import { Names } from './names.tsx';
+import type { Notice } from './notice.tsx';
+import { reasonText } from './wait-causes.tsx';
+import { runNamedIn } from '../../../../shared/workflow/step-elsewhere.ts';
+import { remark } from '../../../../shared/rerun/plan.ts';
+import { BulkPlan, type ReadPlans } from '../plan/bulk-plan.tsx';
+import { readRetryPlan } from '../plan/plan.tsx';
 
 /** Cancels runs one after the other. */
 export async function cancelEach(runs: readonly Run[]): Promise<Notice> {

@@ -1,15 +1,15 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { failureStates } from '../../../../shared/job/run-states.js';
-import { parseDuration } from '../../../../shared/time/duration.js';
-import { formatCount } from '../format.js';
-import { addressOf, route, setQuery } from '../state/address.js';
-import { num, type Queue, type Request, type Run } from '../state/calls.js';
-import { preferences } from '../state/preferences.js';
-import { t } from '../texts/texts.js';
-import { CauseName } from './cause-name.js';
-import { Icon } from './icon.js';
-import type { StateName } from './state.js';
+import { failureStates } from '../../../../shared/job/run-states.ts';
+import { parseDuration } from '../../../../shared/time/duration.ts';
+import { formatCount } from '../format.ts';
+import { addressOf, route, setQuery } from '../state/address.ts';
+import { num, type Queue, type Request, type Run } from '../state/calls.ts';
+import { preferences } from '../state/preferences.ts';
+import { t } from '../texts/texts.ts';
+import { CauseName } from './cause-name.tsx';
+import { Icon } from './icon.tsx';
+import type { StateName } from './state.tsx';
 
 /** States of each filter choice, by its name in the URL. */
 const choices = {

@@ -1,15 +1,15 @@
 import type { JSX } from 'preact';
-import { isOpenFailure } from '../failures/failure-state.js';
-import { escapeInvisible, formatCount, formatTime, formatType, shortened } from '../format.js';
-import { addressOf, runAddress } from '../state/address.js';
-import { num, type Queue, type Run } from '../state/calls.js';
-import { now } from '../state/time.js';
-import { t } from '../texts/texts.js';
-import { Title } from './names.js';
-import { failedStepsText, liveStates, stateOf, StateMark } from './state.js';
-import { type Column, Table } from './table.js';
-import { RelativeTime, Elapsed, Time } from './text.js';
-import { shownTaskId } from '../../../../shared/job/names/shown-task-id.js';
+import { isOpenFailure } from '../failures/failure-state.tsx';
+import { escapeInvisible, formatCount, formatTime, formatType, shortened } from '../format.ts';
+import { addressOf, runAddress } from '../state/address.ts';
+import { num, type Queue, type Run } from '../state/calls.ts';
+import { now } from '../state/time.ts';
+import { t } from '../texts/texts.ts';
+import { Title } from './names.tsx';
+import { failedStepsText, liveStates, stateOf, StateMark } from './state.tsx';
+import { type Column, Table } from './table.tsx';
+import { RelativeTime, Elapsed, Time } from './text.tsx';
+import { shownTaskId } from '../../../../shared/job/names/shown-task-id.ts';
 
 /** Time after which a ready run says why it still waits. */
 const explainAfterMs = 10_000;

@@ -1,19 +1,19 @@
 import type { JSX } from 'preact';
-import { askPeriods } from '../schedules/period-dialog.js';
-import { formatCount, formatFire } from '../format.js';
-import { navigate, route, scheduleAddress } from '../state/address.js';
-import { call } from '../state/call.js';
-import { num, type Schedule } from '../state/calls.js';
-import { t } from '../texts/texts.js';
-import { askBackfill } from './backfill.js';
-import { ActionButton, ask } from './dialog.js';
-import { changeTexts } from '../texts/change-texts.js';
-import { scheduleTexts } from '../texts/schedules/restore-and-sample.js';
-import type { Action } from '../actions/action.js';
-import { ActionBar } from '../actions/action-bar.js';
-import { duplicateAction } from '../actions/duplicate.js';
-import { inputZone } from '../zones.js';
-import { shownTaskId } from '../../../../shared/job/names/shown-task-id.js';
+import { askPeriods } from '../schedules/period-dialog.tsx';
+import { formatCount, formatFire } from '../format.ts';
+import { navigate, route, scheduleAddress } from '../state/address.ts';
+import { call } from '../state/call.ts';
+import { num, type Schedule } from '../state/calls.ts';
+import { t } from '../texts/texts.ts';
+import { askBackfill } from './backfill.tsx';
+import { ActionButton, ask } from './dialog.tsx';
+import { changeTexts } from '../texts/change-texts.ts';
+import { scheduleTexts } from '../texts/schedules/restore-and-sample.ts';
+import type { Action } from '../actions/action.tsx';
+import { ActionBar } from '../actions/action-bar.tsx';
+import { duplicateAction } from '../actions/duplicate.ts';
+import { inputZone } from '../zones.ts';
+import { shownTaskId } from '../../../../shared/job/names/shown-task-id.ts';
 
 interface ScheduleKey {
   node_group: string;
@@ -21,7 +21,7 @@ interface ScheduleKey {
 }
 
 async function trigger(which: ScheduleKey): Promise<void> {
-  const { askTrigger } = await import('../schedules/trigger.js');
+  const { askTrigger } = await import('../schedules/trigger.tsx');
   await askTrigger(which);
 }
 

@@ -1,12 +1,12 @@
 import type { ComponentChildren, JSX } from 'preact';
-import { failureStateOf } from '../failures/failure-state.js';
-import { type Attempt, num, type Run } from '../state/calls.js';
-import { useWatch } from '../state/live.js';
-import { stateIcons, type StateName, stateOf } from '../state/run-states.js';
-import { t } from '../texts/texts.js';
-import { Icon, type IconName } from './icon.js';
+import { failureStateOf } from '../failures/failure-state.tsx';
+import { type Attempt, num, type Run } from '../state/calls.ts';
+import { useWatch } from '../state/live.ts';
+import { stateIcons, type StateName, stateOf } from '../state/run-states.ts';
+import { t } from '../texts/texts.ts';
+import { Icon, type IconName } from './icon.tsx';
 
-export { badStates, liveStates, stateIcons, type StateName, stateOf } from '../state/run-states.js';
+export { badStates, liveStates, stateIcons, type StateName, stateOf } from '../state/run-states.ts';
 
 /** A state as icon, word and colour. */
 export function Mark(props: { colour: string; icon: IconName; children: ComponentChildren }): JSX.Element {

@@ -1,6 +1,6 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { directionOf, SortButton, type Sorting } from '../lists/sort.js';
+import { directionOf, SortButton, type Sorting } from '../lists/sort.tsx';
 
 /** A column of a table. Its name is also its class, which gives it its width. */
 export interface Column<T> {

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
-import { t } from '../texts/texts.js';
-import { type WithJob, Names } from './names.js';
-import { shownTaskId } from '../../../../shared/job/names/shown-task-id.js';
+import { t } from '../texts/texts.ts';
+import { type WithJob, Names } from './names.tsx';
+import { shownTaskId } from '../../../../shared/job/names/shown-task-id.ts';
 
 /** The items that a confirmation applies to, and the list of their names. */
 export interface Chosen<T> {

@@ -1,9 +1,9 @@
 import type { JSX } from 'preact';
-import { formatDistance, formatDuration, formatFullTime, formatTime } from '../format.js';
-import { now } from '../state/time.js';
-import { t } from '../texts/texts.js';
-import { notify } from './notice.js';
-import { Icon } from './icon.js';
+import { formatDistance, formatDuration, formatFullTime, formatTime } from '../format.ts';
+import { now } from '../state/time.ts';
+import { t } from '../texts/texts.ts';
+import { notify } from './notice.tsx';
+import { Icon } from './icon.tsx';
 
 /** A short time, with the full time in its tooltip. */
 export function Time({ at, zone }: { at: number; zone?: string | undefined }): JSX.Element | null {

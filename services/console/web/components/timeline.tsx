@@ -1,11 +1,11 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { formatDuration } from '../format.js';
-import { type Attempt, num, type Run } from '../state/calls.js';
-import { now } from '../state/time.js';
-import { t } from '../texts/texts.js';
-import { Mark, outcomeOf, stateIcons } from './state.js';
-import { Block, Time } from './text.js';
+import { formatDuration } from '../format.ts';
+import { type Attempt, num, type Run } from '../state/calls.ts';
+import { now } from '../state/time.ts';
+import { t } from '../texts/texts.ts';
+import { Mark, outcomeOf, stateIcons } from './state.tsx';
+import { Block, Time } from './text.tsx';
 
 /** Maximum attempts shown at first. Older ones are shown on request. */
 const maxShownAttempts = 10;

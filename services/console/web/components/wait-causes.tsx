@@ -1,10 +1,10 @@
 import type { JSX } from 'preact';
-import { addressOf } from '../state/address.js';
-import { type Job, num } from '../state/calls.js';
-import { useWatch } from '../state/live.js';
-import { t } from '../texts/texts.js';
-import { Icon } from './icon.js';
-import { Original, RelativeTime, Time } from './text.js';
+import { addressOf } from '../state/address.ts';
+import { type Job, num } from '../state/calls.ts';
+import { useWatch } from '../state/live.ts';
+import { t } from '../texts/texts.ts';
+import { Icon } from './icon.tsx';
+import { Original, RelativeTime, Time } from './text.tsx';
 
 /** Page on which each wait reason can be fixed. */
 const pagesByReason: Readonly<Record<string, string>> = {

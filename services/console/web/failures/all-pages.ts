@@ -1,6 +1,6 @@
-import { groupsFor } from '../components/bulk-actions.js';
-import { call } from '../state/call.js';
-import type { Request, Run } from '../state/calls.js';
+import { groupsFor } from '../components/bulk-actions.tsx';
+import { call } from '../state/call.ts';
+import type { Request, Run } from '../state/calls.ts';
 
 type PagedChange = 'JobService/DismissFailures' | 'JobService/RunBackoffsNow';
 

@@ -1,7 +1,7 @@
-import type { ProblemKindName } from '../../../../shared/problems/problem-kinds.js';
-import type { WordedProblem } from '../../../../shared/problems/problem-texts.js';
-import { formatType } from '../format.js';
-import { t } from '../texts/texts.js';
+import type { ProblemKindName } from '../../../../shared/problems/problem-kinds.ts';
+import type { WordedProblem } from '../../../../shared/problems/problem-texts.ts';
+import { formatType } from '../format.ts';
+import { t } from '../texts/texts.ts';
 
 /** Headlines that leave out the name of the work, by the kind of the problem. Other kinds keep their whole headline. */
 export type BriefProblems = Partial<Record<ProblemKindName, (problem: WordedProblem) => string>>;

@@ -1,15 +1,15 @@
 import { type Signal, signal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { maxTime } from '../../../../shared/job/field-checks.js';
-import { justAfterLatest } from '../components/bulk-actions.js';
-import { ask } from '../components/dialog.js';
-import { TextField } from '../components/field.js';
-import { groupsOf, Names } from '../components/names.js';
-import { notify } from '../components/notice.js';
-import { call } from '../state/call.js';
-import type { Request, Run } from '../state/calls.js';
-import { t } from '../texts/texts.js';
-import { runsOfAllPages } from './all-pages.js';
+import { maxTime } from '../../../../shared/job/field-checks.ts';
+import { justAfterLatest } from '../components/bulk-actions.tsx';
+import { ask } from '../components/dialog.tsx';
+import { TextField } from '../components/field.tsx';
+import { groupsOf, Names } from '../components/names.tsx';
+import { notify } from '../components/notice.tsx';
+import { call } from '../state/call.ts';
+import type { Request, Run } from '../state/calls.ts';
+import { t } from '../texts/texts.ts';
+import { runsOfAllPages } from './all-pages.ts';
 
 export type DismissFilter = Pick<
   Request<'JobService/DismissFailures'>,

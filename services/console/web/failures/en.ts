@@ -1,5 +1,5 @@
-import { counted } from '../texts/en-counted.js';
-import type { BriefProblems } from './brief-problem.js';
+import { counted } from '../texts/en-counted.ts';
+import type { BriefProblems } from './brief-problem.ts';
 
 const runs = (count: number): string => counted(count, 'run');
 

@@ -1,11 +1,11 @@
 import type { JSX } from 'preact';
-import type { FailureState } from '../../../../shared/job/run-states.js';
-import { Fact } from '../components/fact.js';
-import { Time } from '../components/text.js';
-import { formatCount } from '../format.js';
-import { type Cause, num, type Run } from '../state/calls.js';
-import { badStates, stateOf } from '../state/run-states.js';
-import { t } from '../texts/texts.js';
+import type { FailureState } from '../../../../shared/job/run-states.ts';
+import { Fact } from '../components/fact.tsx';
+import { Time } from '../components/text.tsx';
+import { formatCount } from '../format.ts';
+import { type Cause, num, type Run } from '../state/calls.ts';
+import { badStates, stateOf } from '../state/run-states.ts';
+import { t } from '../texts/texts.ts';
 
 /** Returns the state of a run's failure. */
 export function failureStateOf({ failure_state: state, repaired }: Run): FailureState | undefined {

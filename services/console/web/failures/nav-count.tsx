@@ -1,8 +1,8 @@
 import type { JSX } from 'preact';
-import { formatCount } from '../format.js';
-import { useWatch } from '../state/live.js';
-import { t } from '../texts/texts.js';
-import { useOpenFailures } from './open-work.js';
+import { formatCount } from '../format.ts';
+import { useWatch } from '../state/live.ts';
+import { t } from '../texts/texts.ts';
+import { useOpenFailures } from './open-work.ts';
 
 /** The count is no part of its link's name, so that a screen reader does not announce each change. */
 function Count({ text }: { text: string }): JSX.Element {

@@ -1,16 +1,16 @@
 import type { JSX } from 'preact';
-import { causeText } from '../components/cause-name.js';
-import { Icon } from '../components/icon.js';
-import { Loaded } from '../components/loaded.js';
-import { RelativeTime } from '../components/text.js';
-import { formatCount } from '../format.js';
-import { inPlainWords } from '../plain-text.js';
-import { addressOf, runAddress } from '../state/address.js';
-import { type Cause, num } from '../state/calls.js';
-import { t } from '../texts/texts.js';
-import { nameOfWork } from './brief-problem.js';
-import { openCount } from './failure-state.js';
-import { maxNewestFailures, useNewestFailures } from './open-work.js';
+import { causeText } from '../components/cause-name.tsx';
+import { Icon } from '../components/icon.tsx';
+import { Loaded } from '../components/loaded.tsx';
+import { RelativeTime } from '../components/text.tsx';
+import { formatCount } from '../format.ts';
+import { inPlainWords } from '../plain-text.ts';
+import { addressOf, runAddress } from '../state/address.ts';
+import { type Cause, num } from '../state/calls.ts';
+import { t } from '../texts/texts.ts';
+import { nameOfWork } from './brief-problem.ts';
+import { openCount } from './failure-state.tsx';
+import { maxNewestFailures, useNewestFailures } from './open-work.ts';
 
 /** The list of Home with the open failures of the last week, one row for each cause. */
 export function OpenFailures(): JSX.Element {

@@ -1,7 +1,7 @@
-import { formatCount } from '../format.js';
-import { num, type Queue, type Response } from '../state/calls.js';
-import { useWatch, type Watched } from '../state/live.js';
-import { openCount } from './failure-state.js';
+import { formatCount } from '../format.ts';
+import { num, type Queue, type Response } from '../state/calls.ts';
+import { useWatch, type Watched } from '../state/live.ts';
+import { openCount } from './failure-state.tsx';
 
 /** Number of failed runs that Home and the navigation read. The page Failures reads a hundred times as many. */
 export const maxNewestFailures = 300;

@@ -1,10 +1,10 @@
-import { ask } from '../components/dialog.js';
-import { groupsOf, Names } from '../components/names.js';
-import { notify } from '../components/notice.js';
-import { call } from '../state/call.js';
-import type { Run } from '../state/calls.js';
-import { t } from '../texts/texts.js';
-import { runsOfAllPages } from './all-pages.js';
+import { ask } from '../components/dialog.tsx';
+import { groupsOf, Names } from '../components/names.tsx';
+import { notify } from '../components/notice.tsx';
+import { call } from '../state/call.ts';
+import type { Run } from '../state/calls.ts';
+import { t } from '../texts/texts.ts';
+import { runsOfAllPages } from './all-pages.ts';
 
 /** @param move returns the number of the runs that it has moved */
 function askToRunNow(runs: readonly Run[], move: () => Promise<number>): void {

@@ -1,4 +1,4 @@
-import type { enFailures } from './en.js';
+import type { enFailures } from './en.ts';
 
 const number = (count: number): string => count.toLocaleString('zh-CN');
 

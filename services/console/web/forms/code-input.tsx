@@ -1,8 +1,8 @@
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { Editor } from './editor.js';
-import type { Control } from './inputs.js';
-import { valueAt } from './values.js';
+import type { Editor } from './editor.ts';
+import type { Control } from './inputs.tsx';
+import { valueAt } from './values.ts';
 
 /** Input of a script. It is a plain textarea if the editor cannot be loaded. */
 export function CodeInput({ label, value = '', owner, set, attributes }: Control): JSX.Element {
@@ -14,7 +14,7 @@ export function CodeInput({ label, value = '', owner, set, attributes }: Control
   onChange.current = set;
   useEffect(() => {
     let opened: Editor | undefined;
-    import('./editor.js').then(
+    import('./editor.ts').then(
       ({ openEditor }) => {
         if (host.current === null) return;
         opened = openEditor(host.current, { text, label, onChange: (next) => onChange.current(next || undefined) });

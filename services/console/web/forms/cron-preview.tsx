@@ -1,20 +1,20 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { errorText } from '../components/dialog.js';
-import { Icon } from '../components/icon.js';
-import { RelativeTime } from '../components/text.js';
-import { cronInWords } from '../cron-words.js';
-import { formatFire } from '../format.js';
-import { call } from '../state/call.js';
-import type { Job, Response } from '../state/calls.js';
-import { f } from '../texts/form-texts.js';
-import { t } from '../texts/texts.js';
-import { jobOf } from './draft.js';
-import { useForm } from './form-state.js';
-import { namespaceOf } from '../../../../shared/namespace/names.js';
-import { firesWhen } from '../firing.js';
-import { isSpread, spreadOf } from '../../../../shared/schedule/spread.js';
-import { isReboot } from '../../../../shared/schedule/never.js';
+import { errorText } from '../components/dialog.tsx';
+import { Icon } from '../components/icon.tsx';
+import { RelativeTime } from '../components/text.tsx';
+import { cronInWords } from '../cron-words.ts';
+import { formatFire } from '../format.ts';
+import { call } from '../state/call.ts';
+import type { Job, Response } from '../state/calls.ts';
+import { f } from '../texts/form-texts.ts';
+import { t } from '../texts/texts.ts';
+import { jobOf } from './draft.ts';
+import { useForm } from './form-state.ts';
+import { namespaceOf } from '../../../../shared/namespace/names.ts';
+import { firesWhen } from '../firing.ts';
+import { isSpread, spreadOf } from '../../../../shared/schedule/spread.ts';
+import { isReboot } from '../../../../shared/schedule/never.ts';
 
 /** Common expressions, offered as starting points. */
 const examples = ['*/5 * * * *', '0 * * * *', '0 3 * * *', '30 8 * * MON-FRI', '0 6 1 * *'];

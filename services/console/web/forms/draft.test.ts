@@ -1,10 +1,10 @@
 import { describe, expect, it, vi } from 'vitest';
-import { changesOf, draftOf, duplicateOf, jobOf, trialOf, withMode } from './draft.js';
-import { parseText, withLineEndsOf } from './notation.js';
-import { problemsOf } from './problems.js';
-import { type Values, withValue } from './values.js';
+import { changesOf, draftOf, duplicateOf, jobOf, trialOf, withMode } from './draft.ts';
+import { parseText, withLineEndsOf } from './notation.ts';
+import { problemsOf } from './problems.ts';
+import { type Values, withValue } from './values.ts';
 
-vi.mock('../state/preferences.js', () => ({ preferences: { value: { language: 'en' } } }));
+vi.mock('../state/preferences.ts', () => ({ preferences: { value: { language: 'en' } } }));
 
 const editOf = (from: Values, to: Values): ReturnType<typeof changesOf> => changesOf(jobOf(from), jobOf(to));
 

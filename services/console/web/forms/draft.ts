@@ -1,6 +1,6 @@
-import { mapFields } from '../../../../shared/job/given-fields.js';
-import { type Field, jobTable, leftOut, stepTable } from './field-table.js';
-import { isSame, listAt, valueAt, type Values, withValue } from './values.js';
+import { mapFields } from '../../../../shared/job/given-fields.ts';
+import { type Field, jobTable, leftOut, stepTable } from './field-table.ts';
+import { isSame, listAt, valueAt, type Values, withValue } from './values.ts';
 
 /*
  * A draft is the JSON of its job, so what the form does not know stays in it. It also has modes, and each step has a

@@ -1,21 +1,21 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { Loaded, onceLoaded } from '../components/loaded.js';
-import { notify } from '../components/notice.js';
-import { navigate, scheduleAddress } from '../state/address.js';
-import { call } from '../state/call.js';
-import { num, type Schedule } from '../state/calls.js';
-import { useWatch } from '../state/live.js';
-import { denialReason } from '../state/session.js';
-import { changeTexts } from '../texts/change-texts.js';
-import { t } from '../texts/texts.js';
-import { changesOf, differing, draftOf, jobOf } from './draft.js';
-import { JobForm } from './job-form.js';
-import { releaseGuard } from './leave-guard.js';
-import { mergeJobs } from './merge.js';
-import type { Problem } from './problems.js';
-import { changedWaits } from './step-order.js';
-import { listAt, type Values } from './values.js';
+import { Loaded, onceLoaded } from '../components/loaded.tsx';
+import { notify } from '../components/notice.tsx';
+import { navigate, scheduleAddress } from '../state/address.ts';
+import { call } from '../state/call.ts';
+import { num, type Schedule } from '../state/calls.ts';
+import { useWatch } from '../state/live.ts';
+import { denialReason } from '../state/session.ts';
+import { changeTexts } from '../texts/change-texts.ts';
+import { t } from '../texts/texts.ts';
+import { changesOf, differing, draftOf, jobOf } from './draft.ts';
+import { JobForm } from './job-form.tsx';
+import { releaseGuard } from './leave-guard.tsx';
+import { mergeJobs } from './merge.ts';
+import type { Problem } from './problems.ts';
+import { changedWaits } from './step-order.ts';
+import { listAt, type Values } from './values.ts';
 
 /** Page that edits a schedule. It never overwrites a concurrent change without a confirmation. */
 export function EditSchedule({ group, task }: { group: string; task: string }): JSX.Element {

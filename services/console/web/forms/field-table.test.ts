@@ -1,9 +1,9 @@
 import type { Type } from 'protobufjs';
 import { expect, it, vi } from 'vitest';
-import { enForms } from '../texts/en-forms.js';
-import { zhForms } from '../texts/zh-forms.js';
-import { draftOf } from './draft.js';
-import { conditionTable, derivedFields, edgeTable, type Field, jobTable, leftOut, stepTable } from './field-table.js';
+import { enForms } from '../texts/en-forms.ts';
+import { zhForms } from '../texts/zh-forms.ts';
+import { draftOf } from './draft.ts';
+import { conditionTable, derivedFields, edgeTable, type Field, jobTable, leftOut, stepTable } from './field-table.ts';
 
 // These modules need the types of Node.js, with which the pages are not compiled.
 const { jobMessage } = await vi.importActual<{ jobMessage: () => Type }>('../../../../shared/grpc/codecs/job-codec.js');

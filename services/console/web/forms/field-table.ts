@@ -1,6 +1,6 @@
-import type { enForms } from '../texts/en-forms.js';
-import type { NotationName } from './notation.js';
-import { listAt, valueAt, type Values } from './values.js';
+import type { enForms } from '../texts/en-forms.ts';
+import type { NotationName } from './notation.ts';
+import { listAt, valueAt, type Values } from './values.ts';
 
 /*
  * The fields of the forms and of the details of a job. Paths are those of job.proto. One that begins with _ is a mode,

@@ -1,11 +1,11 @@
-import { formatFullTime } from '../format.js';
-import { preferences } from '../state/preferences.js';
-import { f } from '../texts/form-texts.js';
-import { draftOf, jobOf, pairsOf, sentValue } from './draft.js';
-import { type Field, jobTable } from './field-table.js';
-import { formatValue, isNotation } from './notation.js';
-import { Unparsed, type Values } from './values.js';
-import { inputZone } from '../zones.js';
+import { formatFullTime } from '../format.ts';
+import { preferences } from '../state/preferences.ts';
+import { f } from '../texts/form-texts.ts';
+import { draftOf, jobOf, pairsOf, sentValue } from './draft.ts';
+import { type Field, jobTable } from './field-table.ts';
+import { formatValue, isNotation } from './notation.ts';
+import { Unparsed, type Values } from './values.ts';
+import { inputZone } from '../zones.ts';
 
 const workflow = draftOf({ workflow: {} });
 

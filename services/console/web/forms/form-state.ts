@@ -1,7 +1,7 @@
 import { createContext } from 'preact';
 import { useContext } from 'preact/hooks';
-import type { Problem } from './problems.js';
-import type { Values } from './values.js';
+import type { Problem } from './problems.ts';
+import type { Values } from './values.ts';
 
 /** The state that the inputs of a form share. */
 export interface FormState {

@@ -1,21 +1,21 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { Icon } from '../components/icon.js';
-import { payloadHint } from '../components/payload.js';
-import { fromBase64, jsonProblem, textOfBytes, toBase64 } from '../payload.js';
-import { f } from '../texts/form-texts.js';
-import { CodeInput } from './code-input.js';
-import { jobOf, withMode } from './draft.js';
-import type { Field } from './field-table.js';
-import { choicesOf, textsOf, weekdayName } from './field-words.js';
-import { useForm } from './form-state.js';
-import { formatValue, isNotation, type NotationName, parseText, withLineEndsOf } from './notation.js';
-import { isRequired } from './problems.js';
-import { Rows, Variables } from './rows.js';
-import { hasHiddenValues, nameOf } from './step-drafts.js';
-import { type Suggestions, useSuggestions } from './suggestions.js';
-import { isSame, listAt, Unparsed, valueAt, type Values } from './values.js';
-import { inputZone } from '../zones.js';
+import { Icon } from '../components/icon.tsx';
+import { payloadHint } from '../components/payload.tsx';
+import { fromBase64, jsonProblem, textOfBytes, toBase64 } from '../payload.ts';
+import { f } from '../texts/form-texts.ts';
+import { CodeInput } from './code-input.tsx';
+import { jobOf, withMode } from './draft.ts';
+import type { Field } from './field-table.ts';
+import { choicesOf, textsOf, weekdayName } from './field-words.ts';
+import { useForm } from './form-state.ts';
+import { formatValue, isNotation, type NotationName, parseText, withLineEndsOf } from './notation.ts';
+import { isRequired } from './problems.ts';
+import { Rows, Variables } from './rows.tsx';
+import { hasHiddenValues, nameOf } from './step-drafts.ts';
+import { type Suggestions, useSuggestions } from './suggestions.ts';
+import { isSame, listAt, Unparsed, valueAt, type Values } from './values.ts';
+import { inputZone } from '../zones.ts';
 
 /** The properties that a control gets from its field. */
 export interface Control {

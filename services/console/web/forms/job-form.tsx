@@ -1,22 +1,22 @@
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { ask, errorText } from '../components/dialog.js';
-import { onDemand } from '../components/on-demand.js';
-import { CallError } from '../state/call.js';
-import { session } from '../state/session.js';
-import { f } from '../texts/form-texts.js';
-import { jobOf, trialOf } from './draft.js';
-import { isRecurring } from './field-table.js';
-import { focusInput, FormContext, type FormState, ignoreEnter, useForm } from './form-state.js';
-import { Note } from './inputs.js';
-import { useLeaveGuard } from './leave-guard.js';
-import { type Problem, problemOfRefusal, problemsOf } from './problems.js';
-import { Card, Folded, FoldedSections, Inputs } from './sections.js';
-import { isSame, type Values, withValue } from './values.js';
+import { ask, errorText } from '../components/dialog.tsx';
+import { onDemand } from '../components/on-demand.tsx';
+import { CallError } from '../state/call.ts';
+import { session } from '../state/session.ts';
+import { f } from '../texts/form-texts.ts';
+import { jobOf, trialOf } from './draft.ts';
+import { isRecurring } from './field-table.ts';
+import { focusInput, FormContext, type FormState, ignoreEnter, useForm } from './form-state.ts';
+import { Note } from './inputs.tsx';
+import { useLeaveGuard } from './leave-guard.tsx';
+import { type Problem, problemOfRefusal, problemsOf } from './problems.ts';
+import { Card, Folded, FoldedSections, Inputs } from './sections.tsx';
+import { isSame, type Values, withValue } from './values.ts';
 import '../style/forms.css';
 
-const WithCronPreview = onDemand(() => import('./cron-preview.js'));
-const WithWorkflowForm = onDemand(() => import('./workflow-form.js'));
+const WithCronPreview = onDemand(() => import('./cron-preview.tsx'));
+const WithWorkflowForm = onDemand(() => import('./workflow-form.tsx'));
 
 /** The changed draft of a form that the login page has replaced, with its user and address. */
 let interrupted: { key: string; start: Values; draft: Values } | undefined;
@@ -98,7 +98,7 @@ export function JobForm(props: JobFormProps): JSX.Element {
     action: () => Promise<Problem | undefined>,
   ): void =>
     void attempt(async () => {
-      const { warningsFor } = await import('./warnings.js');
+      const { warningsFor } = await import('./warnings.ts');
       const warnings = [...warningsFor(draft, props.start, Date.now()), ...(await effects())];
       if (warnings.length === 0) return action();
       const body = warnings.map((warning) => <p key={warning}>{warning}</p>);
@@ -115,11 +115,11 @@ export function JobForm(props: JobFormProps): JSX.Element {
       f.runOnce,
       () => Promise.resolve([f.runOnceHelp]),
       async () => {
-        const { runTrial } = await import('./trial.js');
+        const { runTrial } = await import('./trial.tsx');
         return runTrial(trialOf(draft, `@once-${Date.now().toString(36)}`));
       },
     );
-  const showText = async (): Promise<void> => (await import('./job-text.js')).showJobText(jobOf(draft));
+  const showText = async (): Promise<void> => (await import('./job-text.tsx')).showJobText(jobOf(draft));
   return (
     <FormContext.Provider value={form}>
       <form class="job-form" noValidate onSubmit={submit} onKeyDown={ignoreEnter}>

@@ -1,11 +1,11 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { hiddenValue } from '../../../../shared/job/hidden-value.js';
-import { CopyButton } from '../components/text.js';
-import { send } from '../state/call.js';
-import { f } from '../texts/form-texts.js';
-import { show } from './shown-dialog.js';
-import type { Values } from './values.js';
+import { hiddenValue } from '../../../../shared/job/hidden-value.ts';
+import { CopyButton } from '../components/text.tsx';
+import { send } from '../state/call.ts';
+import { f } from '../texts/form-texts.ts';
+import { show } from './shown-dialog.tsx';
+import type { Values } from './values.ts';
 
 /** Shows a job as the YAML of `lts export`, and as a command that submits it. Rejects with a CallError. */
 export async function showJobText(job: Values): Promise<void> {

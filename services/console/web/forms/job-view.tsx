@@ -1,20 +1,20 @@
 import type { JSX } from 'preact';
-import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.js';
-import { errorText } from '../components/dialog.js';
-import { notify } from '../components/notice.js';
-import { Payload } from '../components/payload.js';
-import { Block, CopyButton } from '../components/text.js';
-import type { Job, Schedule } from '../state/calls.js';
-import { denialReason } from '../state/session.js';
-import { f } from '../texts/form-texts.js';
-import { policyTexts } from '../texts/policies/policy-texts.js';
-import { t } from '../texts/texts.js';
-import { draftOf } from './draft.js';
-import { type Field, type FieldName, jobTable, type Section, stepTable } from './field-table.js';
-import { linesOf, textsOf } from './field-words.js';
-import { showJobText } from './job-text.js';
-import { policiesOf, statedFields } from './policies.js';
-import { valueAt, type Values } from './values.js';
+import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.ts';
+import { errorText } from '../components/dialog.tsx';
+import { notify } from '../components/notice.tsx';
+import { Payload } from '../components/payload.tsx';
+import { Block, CopyButton } from '../components/text.tsx';
+import type { Job, Schedule } from '../state/calls.ts';
+import { denialReason } from '../state/session.ts';
+import { f } from '../texts/form-texts.ts';
+import { policyTexts } from '../texts/policies/policy-texts.ts';
+import { t } from '../texts/texts.ts';
+import { draftOf } from './draft.ts';
+import { type Field, type FieldName, jobTable, type Section, stepTable } from './field-table.ts';
+import { linesOf, textsOf } from './field-words.ts';
+import { showJobText } from './job-text.tsx';
+import { policiesOf, statedFields } from './policies.ts';
+import { valueAt, type Values } from './values.ts';
 import '../style/job-view.css';
 
 /** A job with the schedule or the step that has it. */

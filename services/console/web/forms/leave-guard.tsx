@@ -1,7 +1,7 @@
 import { useLayoutEffect } from 'preact/hooks';
-import { ask } from '../components/dialog.js';
-import { leaveGuard } from '../state/address.js';
-import { f } from '../texts/form-texts.js';
+import { ask } from '../components/dialog.tsx';
+import { leaveGuard } from '../state/address.ts';
+import { f } from '../texts/form-texts.ts';
 
 const askBrowser = (event: Event): void => event.preventDefault();
 

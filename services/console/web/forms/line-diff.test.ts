@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { diffRows } from './line-diff.js';
+import { diffRows } from './line-diff.ts';
 
 it('puts changed lines beside each other, and leaves gaps for added and removed ones', () => {
   const [a, b] = ['a b c d e'.split(' '), 'a B c e f'.split(' ')];

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { mergeJobs } from './merge.js';
-import { type Values, withValue } from './values.js';
+import { mergeJobs } from './merge.ts';
+import { type Values, withValue } from './values.ts';
 
 const [a, b] = [
   { name: 'a', job: { script: { environment: { DB: '(hidden)' } } } },

@@ -1,5 +1,5 @@
-import { mapFields } from '../../../../shared/job/given-fields.js';
-import { isSame, type Values } from './values.js';
+import { mapFields } from '../../../../shared/job/given-fields.ts';
+import { isSame, type Values } from './values.ts';
 
 const isMessage = (value: unknown): boolean => value instanceof Object && !Array.isArray(value);
 const byName = (steps: unknown): Map<string, unknown> =>

@@ -1,23 +1,23 @@
 import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
-import { Loaded, onceLoaded } from '../components/loaded.js';
-import { notify } from '../components/notice.js';
-import { navigate, route, runAddress, scheduleAddress } from '../state/address.js';
-import { call } from '../state/call.js';
-import type { Job } from '../state/calls.js';
-import { useWatch } from '../state/live.js';
-import { namespace } from '../state/namespace.js';
-import { denialReason } from '../state/session.js';
-import { now } from '../state/time.js';
-import { f } from '../texts/form-texts.js';
-import { t } from '../texts/texts.js';
-import { draftOf, duplicateOf, jobOf, withMode } from './draft.js';
-import { isRecurring } from './field-table.js';
-import { JobForm } from './job-form.js';
-import { releaseGuard } from './leave-guard.js';
-import type { Problem } from './problems.js';
-import { isSame, type Values } from './values.js';
-import { newId } from '../state/new-id.js';
+import { Loaded, onceLoaded } from '../components/loaded.tsx';
+import { notify } from '../components/notice.tsx';
+import { navigate, route, runAddress, scheduleAddress } from '../state/address.ts';
+import { call } from '../state/call.ts';
+import type { Job } from '../state/calls.ts';
+import { useWatch } from '../state/live.ts';
+import { namespace } from '../state/namespace.ts';
+import { denialReason } from '../state/session.ts';
+import { now } from '../state/time.ts';
+import { f } from '../texts/form-texts.ts';
+import { t } from '../texts/texts.ts';
+import { draftOf, duplicateOf, jobOf, withMode } from './draft.ts';
+import { isRecurring } from './field-table.ts';
+import { JobForm } from './job-form.tsx';
+import { releaseGuard } from './leave-guard.tsx';
+import type { Problem } from './problems.ts';
+import { isSame, type Values } from './values.ts';
+import { newId } from '../state/new-id.ts';
 
 /** Page that creates a job or a schedule: from nothing, or as a duplicate of the `run` or `schedule` in its address. */
 export function NewJobPage(): JSX.Element {

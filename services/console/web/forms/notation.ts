@@ -1,6 +1,6 @@
-import { formatDuration, parseDuration } from '../../../../shared/time/duration.js';
-import { Unparsed } from './values.js';
-import { parseWallTime, wallTime } from '../zones.js';
+import { formatDuration, parseDuration } from '../../../../shared/time/duration.ts';
+import { Unparsed } from './values.ts';
+import { parseWallTime, wallTime } from '../zones.ts';
 
 /** The way in which a value is written in a text input. */
 interface Notation {

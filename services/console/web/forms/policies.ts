@@ -1,7 +1,7 @@
-import { formatCount, formatDuration, formatShare, formatTime } from '../format.js';
-import { type Job, num } from '../state/calls.js';
-import { policyTexts } from '../texts/policies/policy-texts.js';
-import type { FieldName } from './field-table.js';
+import { formatCount, formatDuration, formatShare, formatTime } from '../format.ts';
+import { type Job, num } from '../state/calls.ts';
+import { policyTexts } from '../texts/policies/policy-texts.ts';
+import type { FieldName } from './field-table.ts';
 
 /** The fields whose values `policiesOf` states. */
 export const statedFields: readonly FieldName[] = [

@@ -1,9 +1,9 @@
-import type { Failure } from '../state/call.js';
-import { f } from '../texts/form-texts.js';
-import { filledPairs } from './draft.js';
-import { conditionTable, edgeTable, type Field, isShown, jobTable, stepTable } from './field-table.js';
-import { cycleOf, nameOf } from './step-drafts.js';
-import { listAt, Unparsed, valueAt, type Values } from './values.js';
+import type { Failure } from '../state/call.ts';
+import { f } from '../texts/form-texts.ts';
+import { filledPairs } from './draft.ts';
+import { conditionTable, edgeTable, type Field, isShown, jobTable, stepTable } from './field-table.ts';
+import { cycleOf, nameOf } from './step-drafts.ts';
+import { listAt, Unparsed, valueAt, type Values } from './values.ts';
 
 /*
  * The form checks only that it can read what was typed. Limits and contradictions are for the checks of the tracker,

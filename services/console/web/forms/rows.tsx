@@ -1,11 +1,11 @@
 import type { JSX } from 'preact';
-import { Icon } from '../components/icon.js';
-import { f } from '../texts/form-texts.js';
-import { pairsOf } from './draft.js';
-import type { Control } from './inputs.js';
-import { withLineEndsOf } from './notation.js';
-import { useForm } from './form-state.js';
-import { valueAt } from './values.js';
+import { Icon } from '../components/icon.tsx';
+import { f } from '../texts/form-texts.ts';
+import { pairsOf } from './draft.ts';
+import type { Control } from './inputs.tsx';
+import { withLineEndsOf } from './notation.ts';
+import { useForm } from './form-state.ts';
+import { valueAt } from './values.ts';
 
 interface RowsProps extends Pick<Control, 'path' | 'label' | 'value' | 'set'> {
   field: Pick<Control['field'], 'input'>;

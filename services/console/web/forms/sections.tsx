@@ -1,13 +1,13 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { Icon } from '../components/icon.js';
-import { shortened } from '../format.js';
-import { f } from '../texts/form-texts.js';
-import { type Field, isShown, jobTable, type Section } from './field-table.js';
-import { linesOf, textsOf } from './field-words.js';
-import { useForm } from './form-state.js';
-import { Input } from './inputs.js';
-import { valueAt, type Values } from './values.js';
+import { Icon } from '../components/icon.tsx';
+import { shortened } from '../format.ts';
+import { f } from '../texts/form-texts.ts';
+import { type Field, isShown, jobTable, type Section } from './field-table.ts';
+import { linesOf, textsOf } from './field-words.ts';
+import { useForm } from './form-state.ts';
+import { Input } from './inputs.tsx';
+import { valueAt, type Values } from './values.ts';
 
 interface Part {
   section: Section;

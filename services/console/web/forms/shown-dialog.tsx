@@ -1,5 +1,5 @@
 import { type ComponentChildren, render } from 'preact';
-import { t } from '../texts/texts.js';
+import { t } from '../texts/texts.ts';
 import '../style/job-view.css';
 
 /** Opens a dialog that only shows something. It stays open when the query of the page changes, as the filters of a log do. */

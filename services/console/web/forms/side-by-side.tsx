@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
-import { f } from '../texts/form-texts.js';
-import { diffRows } from './line-diff.js';
+import { f } from '../texts/form-texts.ts';
+import { diffRows } from './line-diff.ts';
 import '../style/job-view.css';
 
 /** Number of unchanged lines around a change. */

@@ -1,11 +1,11 @@
 import { describe, expect, it, vi } from 'vitest';
-import { changesOf, draftOf, jobOf } from './draft.js';
-import { problemsOf } from './problems.js';
-import { hasHiddenValues, withNewStep } from './step-drafts.js';
-import { listAt, type Values, withValue } from './values.js';
-import { lostConditions, withoutStep } from './step-order.js';
+import { changesOf, draftOf, jobOf } from './draft.ts';
+import { problemsOf } from './problems.ts';
+import { hasHiddenValues, withNewStep } from './step-drafts.ts';
+import { listAt, type Values, withValue } from './values.ts';
+import { lostConditions, withoutStep } from './step-order.ts';
 
-vi.mock('../state/preferences.js', () => ({ preferences: { value: { language: 'en' } } }));
+vi.mock('../state/preferences.ts', () => ({ preferences: { value: { language: 'en' } } }));
 
 const editOf = (from: Values, to: Values): ReturnType<typeof changesOf> => changesOf(jobOf(from), jobOf(to));
 

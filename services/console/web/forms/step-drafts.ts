@@ -1,9 +1,9 @@
-import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.js';
-import { hiddenValue } from '../../../../shared/job/hidden-value.js';
-import { orderSteps } from '../../../../shared/workflow/order-steps.js';
-import { f } from '../texts/form-texts.js';
-import { draftOf } from './draft.js';
-import { listAt, valueAt, type Values, withValue } from './values.js';
+import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.ts';
+import { hiddenValue } from '../../../../shared/job/hidden-value.ts';
+import { orderSteps } from '../../../../shared/workflow/order-steps.ts';
+import { f } from '../texts/form-texts.ts';
+import { draftOf } from './draft.ts';
+import { listAt, valueAt, type Values, withValue } from './values.ts';
 
 export const keyOf = (step: Values): string => step['_key'] as string;
 

@@ -1,15 +1,15 @@
 import type { JSX } from 'preact';
-import { Icon } from '../components/icon.js';
-import { changeTexts } from '../texts/change-texts.js';
-import { f } from '../texts/form-texts.js';
-import { t } from '../texts/texts.js';
-import { waitsFor } from '../workflow/shown-steps.js';
-import { conditionTable, edgeTable, stepTable } from './field-table.js';
-import { focusInput, useForm } from './form-state.js';
-import { Note } from './inputs.js';
-import { Folded, FoldedSections, Inputs } from './sections.js';
-import { drawnStep, keyOf, nameOf, withoutEdge } from './step-drafts.js';
-import { listAt, valueAt, type Values } from './values.js';
+import { Icon } from '../components/icon.tsx';
+import { changeTexts } from '../texts/change-texts.ts';
+import { f } from '../texts/form-texts.ts';
+import { t } from '../texts/texts.ts';
+import { waitsFor } from '../workflow/shown-steps.ts';
+import { conditionTable, edgeTable, stepTable } from './field-table.ts';
+import { focusInput, useForm } from './form-state.ts';
+import { Note } from './inputs.tsx';
+import { Folded, FoldedSections, Inputs } from './sections.tsx';
+import { drawnStep, keyOf, nameOf, withoutEdge } from './step-drafts.ts';
+import { listAt, valueAt, type Values } from './values.ts';
 
 interface StepProps {
   /** Path of the step, with a dot at its end. */

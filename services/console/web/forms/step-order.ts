@@ -1,8 +1,8 @@
 /** Changes of what steps wait for, and the words for them. */
-import { changeTexts } from '../texts/change-texts.js';
-import { waitsFor } from '../workflow/shown-steps.js';
-import { drawnStep, keyOf, nameOf, withoutEdge } from './step-drafts.js';
-import { isSame, listAt, valueAt, type Values, withValue } from './values.js';
+import { changeTexts } from '../texts/change-texts.ts';
+import { waitsFor } from '../workflow/shown-steps.ts';
+import { drawnStep, keyOf, nameOf, withoutEdge } from './step-drafts.ts';
+import { isSame, listAt, valueAt, type Values, withValue } from './values.ts';
 
 const always = 'EDGE_WHEN_ALWAYS';
 const edgesOf = (step: Values | undefined): readonly Values[] => listAt(step, 'after');

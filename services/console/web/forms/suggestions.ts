@@ -1,9 +1,9 @@
 import { useState } from 'preact/hooks';
-import { nearestName } from '../../../../shared/config/nearest-name.js';
-import { num } from '../state/calls.js';
-import { useWatch } from '../state/live.js';
-import { f } from '../texts/form-texts.js';
-import type { FieldName } from './field-table.js';
+import { nearestName } from '../../../../shared/config/nearest-name.ts';
+import { num } from '../state/calls.ts';
+import { useWatch } from '../state/live.ts';
+import { f } from '../texts/form-texts.ts';
+import type { FieldName } from './field-table.ts';
 
 /** Suggestions for a field, from the values that the cluster knows. */
 export interface Suggestions {

@@ -1,20 +1,20 @@
 import type { JSX } from 'preact';
-import { Loaded } from '../components/loaded.js';
-import { Log } from '../components/log.js';
-import { isLive } from '../components/run-table.js';
-import { StateMark, stateOf } from '../components/state.js';
-import { Block } from '../components/text.js';
-import { WaitCauses } from '../components/wait-causes.js';
-import { runAddress } from '../state/address.js';
-import { call } from '../state/call.js';
-import { num } from '../state/calls.js';
-import { useWatch } from '../state/live.js';
-import { denialReason } from '../state/session.js';
-import { f } from '../texts/form-texts.js';
-import { t } from '../texts/texts.js';
-import { show } from './shown-dialog.js';
-import type { Problem } from './problems.js';
-import type { Values } from './values.js';
+import { Loaded } from '../components/loaded.tsx';
+import { Log } from '../components/log.tsx';
+import { isLive } from '../components/run-table.tsx';
+import { StateMark, stateOf } from '../components/state.tsx';
+import { Block } from '../components/text.tsx';
+import { WaitCauses } from '../components/wait-causes.tsx';
+import { runAddress } from '../state/address.ts';
+import { call } from '../state/call.ts';
+import { num } from '../state/calls.ts';
+import { useWatch } from '../state/live.ts';
+import { denialReason } from '../state/session.ts';
+import { f } from '../texts/form-texts.ts';
+import { t } from '../texts/texts.ts';
+import { show } from './shown-dialog.tsx';
+import type { Problem } from './problems.ts';
+import type { Values } from './values.ts';
 
 /** Submits a single job, and follows its run in a dialog, so that the form stays as it is. */
 export async function runTrial(job: Values): Promise<Problem | undefined> {

@@ -1,18 +1,18 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { type ChangedField, changedFields } from '../../../../shared/job/changed-fields.js';
-import { formatCount, shortened } from '../format.js';
-import { fromBase64, textOfBytes } from '../payload.js';
-import { call } from '../state/call.js';
-import type { Job, Schedule } from '../state/calls.js';
-import { num } from '../state/calls.js';
-import { useWatch } from '../state/live.js';
-import { t } from '../texts/texts.js';
-import { ActionButton, ask } from '../components/dialog.js';
-import { Time } from '../components/text.js';
-import { SideBySide } from './side-by-side.js';
-import { listAt, valueAt, type Values, withValue } from './values.js';
-import { changeTexts } from '../texts/change-texts.js';
+import { type ChangedField, changedFields } from '../../../../shared/job/changed-fields.ts';
+import { formatCount, shortened } from '../format.ts';
+import { fromBase64, textOfBytes } from '../payload.ts';
+import { call } from '../state/call.ts';
+import type { Job, Schedule } from '../state/calls.ts';
+import { num } from '../state/calls.ts';
+import { useWatch } from '../state/live.ts';
+import { t } from '../texts/texts.ts';
+import { ActionButton, ask } from '../components/dialog.tsx';
+import { Time } from '../components/text.tsx';
+import { SideBySide } from './side-by-side.tsx';
+import { listAt, valueAt, type Values, withValue } from './values.ts';
+import { changeTexts } from '../texts/change-texts.ts';
 
 /** Decodes the payload of a job to text, for comparison. */
 function withTextPayload({ payload = '', ...job }: Job): object {

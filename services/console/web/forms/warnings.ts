@@ -1,9 +1,9 @@
-import { fromBase64, jsonProblem, textOfBytes } from '../payload.js';
-import { f } from '../texts/form-texts.js';
-import { t } from '../texts/texts.js';
-import { isRecurring } from './field-table.js';
-import { placesOf } from './problems.js';
-import { valueAt, type Values } from './values.js';
+import { fromBase64, jsonProblem, textOfBytes } from '../payload.ts';
+import { f } from '../texts/form-texts.ts';
+import { t } from '../texts/texts.ts';
+import { isRecurring } from './field-table.ts';
+import { placesOf } from './problems.ts';
+import { valueAt, type Values } from './values.ts';
 
 /** Returns warnings for values that are valid but probably mistakes. */
 export function warningsFor(draft: Values, before: Values, now: number): string[] {

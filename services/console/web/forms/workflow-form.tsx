@@ -1,17 +1,17 @@
 import type { JSX } from 'preact';
-import { ask } from '../components/dialog.js';
-import { Icon } from '../components/icon.js';
-import { changeTexts } from '../texts/change-texts.js';
-import { f } from '../texts/form-texts.js';
-import { t } from '../texts/texts.js';
-import { Steps } from '../workflow/steps-view.js';
-import { focusInput, useForm } from './form-state.js';
-import { Note } from './inputs.js';
-import { stepsProblem } from './problems.js';
-import { cycleOf, drawnStep, keyOf, nameOf, withNewStep } from './step-drafts.js';
-import { StepForm } from './step-form.js';
-import { listAt, valueAt, type Values } from './values.js';
-import { changedWaits, lostConditions, withoutStep } from './step-order.js';
+import { ask } from '../components/dialog.tsx';
+import { Icon } from '../components/icon.tsx';
+import { changeTexts } from '../texts/change-texts.ts';
+import { f } from '../texts/form-texts.ts';
+import { t } from '../texts/texts.ts';
+import { Steps } from '../workflow/steps-view.tsx';
+import { focusInput, useForm } from './form-state.ts';
+import { Note } from './inputs.tsx';
+import { stepsProblem } from './problems.ts';
+import { cycleOf, drawnStep, keyOf, nameOf, withNewStep } from './step-drafts.ts';
+import { StepForm } from './step-form.tsx';
+import { listAt, valueAt, type Values } from './values.ts';
+import { changedWaits, lostConditions, withoutStep } from './step-order.ts';
 
 /** Edits the steps of a workflow: one at a time, beside a drawing of all. A nested workflow takes the place of its own. */
 export function WorkflowForm(): JSX.Element {

@@ -1,7 +1,7 @@
 import type { ComponentChildren, JSX } from 'preact';
-import { Icon } from '../components/icon.js';
-import { route, setQuery } from '../state/address.js';
-import { t } from '../texts/texts.js';
+import { Icon } from '../components/icon.tsx';
+import { route, setQuery } from '../state/address.ts';
+import { t } from '../texts/texts.ts';
 
 /** How a column sorts its table. The address has `sort=NAME`, or `sort=-NAME` for the descending order. */
 export interface Sorting<T> {

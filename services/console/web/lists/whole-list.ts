@@ -1,9 +1,9 @@
 import { useEffect, useState } from 'preact/hooks';
-import { confirmedActionCount, errorText } from '../components/dialog.js';
-import { call, CallError } from '../state/call.js';
-import type { Request, Response } from '../state/calls.js';
-import { connection, type Watched } from '../state/live.js';
-import { t } from '../texts/texts.js';
+import { confirmedActionCount, errorText } from '../components/dialog.tsx';
+import { call, CallError } from '../state/call.ts';
+import type { Request, Response } from '../state/calls.ts';
+import { connection, type Watched } from '../state/live.ts';
+import { t } from '../texts/texts.ts';
 
 type ListMethod = 'ScheduleService/ListSchedules' | 'StatisticsService/ListTypes';
 

@@ -1,15 +1,15 @@
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
-import { shortened } from '../format.js';
-import { Loaded } from '../components/loaded.js';
-import { type CsvColumn, csvTime, csvZone, saveCsv } from '../save-csv.js';
-import { Field, FilterForm, TimeRangeSelect, timesOf } from '../components/run-filters.js';
-import { Time } from '../components/text.js';
-import { addressOf, route, runAddress, scheduleAddress, setQuery } from '../state/address.js';
-import { num, type Request, type Response } from '../state/calls.js';
-import { useWatch } from '../state/live.js';
-import { t } from '../texts/texts.js';
-import { fieldsOf } from './changed-fields.js';
+import { shortened } from '../format.ts';
+import { Loaded } from '../components/loaded.tsx';
+import { type CsvColumn, csvTime, csvZone, saveCsv } from '../save-csv.ts';
+import { Field, FilterForm, TimeRangeSelect, timesOf } from '../components/run-filters.tsx';
+import { Time } from '../components/text.tsx';
+import { addressOf, route, runAddress, scheduleAddress, setQuery } from '../state/address.ts';
+import { num, type Request, type Response } from '../state/calls.ts';
+import { useWatch } from '../state/live.ts';
+import { t } from '../texts/texts.ts';
+import { fieldsOf } from './changed-fields.ts';
 
 type Entry = NonNullable<Response<'AdminService/ListAudit'>['entries']>[number];
 

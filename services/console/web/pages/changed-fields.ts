@@ -1,6 +1,6 @@
-import { formatDuration, formatFullTime } from '../format.js';
-import { f } from '../texts/form-texts.js';
-import { t } from '../texts/texts.js';
+import { formatDuration, formatFullTime } from '../format.ts';
+import { f } from '../texts/form-texts.ts';
+import { t } from '../texts/texts.ts';
 
 /** A changed field, with its text before and after. */
 export interface FieldChange {

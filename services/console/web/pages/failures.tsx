@@ -1,21 +1,21 @@
 import type { JSX } from 'preact';
-import { formatCount, formatDuration, formatType } from '../format.js';
-import { Bars } from '../components/bars.js';
-import { ActionBar } from '../actions/action-bar.js';
-import { type Action, ActionControl } from '../actions/action.js';
-import { CauseSources, causeText } from '../components/cause-name.js';
-import { dismissAll } from '../failures/dismiss.js';
-import { openCount, SettledTags } from '../failures/failure-state.js';
-import { backoffCount } from '../failures/open-work.js';
-import { Icon } from '../components/icon.js';
-import { Loaded } from '../components/loaded.js';
-import { retryAll } from '../components/bulk-actions.js';
-import { Field, FilterForm, minuteText, TimeRangeSelect, timesOf } from '../components/run-filters.js';
-import { RelativeTime, Time } from '../components/text.js';
-import { addressOf, route, runAddress } from '../state/address.js';
-import { type Cause, num } from '../state/calls.js';
-import { useWatch } from '../state/live.js';
-import { t } from '../texts/texts.js';
+import { formatCount, formatDuration, formatType } from '../format.ts';
+import { Bars } from '../components/bars.tsx';
+import { ActionBar } from '../actions/action-bar.tsx';
+import { type Action, ActionControl } from '../actions/action.tsx';
+import { CauseSources, causeText } from '../components/cause-name.tsx';
+import { dismissAll } from '../failures/dismiss.tsx';
+import { openCount, SettledTags } from '../failures/failure-state.tsx';
+import { backoffCount } from '../failures/open-work.ts';
+import { Icon } from '../components/icon.tsx';
+import { Loaded } from '../components/loaded.tsx';
+import { retryAll } from '../components/bulk-actions.tsx';
+import { Field, FilterForm, minuteText, TimeRangeSelect, timesOf } from '../components/run-filters.tsx';
+import { RelativeTime, Time } from '../components/text.tsx';
+import { addressOf, route, runAddress } from '../state/address.ts';
+import { type Cause, num } from '../state/calls.ts';
+import { useWatch } from '../state/live.ts';
+import { t } from '../texts/texts.ts';
 
 /** Maximum types that a cause lists. At this number, it may have more. */
 const maxListedTypes = 10;

@@ -1,17 +1,17 @@
 import type { JSX } from 'preact';
-import { maxCountedKeyRuns } from '../../../../shared/job/limit-fields.js';
-import { formatCount } from '../format.js';
-import { ActionButton, ask } from '../components/dialog.js';
-import { Loaded } from '../components/loaded.js';
-import { Field } from '../components/run-filters.js';
-import { type Column, Table } from '../components/table.js';
-import { addressOf, route, setQuery } from '../state/address.js';
-import { call } from '../state/call.js';
-import { type Key, num, type Queue, type Response } from '../state/calls.js';
-import { useWatch, type Watched } from '../state/live.js';
-import { keyTexts } from '../texts/key-texts.js';
-import { t } from '../texts/texts.js';
-import { askKeyLimits } from './limit-dialogs.js';
+import { maxCountedKeyRuns } from '../../../../shared/job/limit-fields.ts';
+import { formatCount } from '../format.ts';
+import { ActionButton, ask } from '../components/dialog.tsx';
+import { Loaded } from '../components/loaded.tsx';
+import { Field } from '../components/run-filters.tsx';
+import { type Column, Table } from '../components/table.tsx';
+import { addressOf, route, setQuery } from '../state/address.ts';
+import { call } from '../state/call.ts';
+import { type Key, num, type Queue, type Response } from '../state/calls.ts';
+import { useWatch, type Watched } from '../state/live.ts';
+import { keyTexts } from '../texts/key-texts.ts';
+import { t } from '../texts/texts.ts';
+import { askKeyLimits } from './limit-dialogs.tsx';
 
 const maxShownKeys = 20;
 

@@ -1,20 +1,20 @@
 import type { JSX } from 'preact';
-import { formatCount, formatDuration } from '../format.js';
-import { ActionButton, ask } from '../components/dialog.js';
-import { FirstSteps } from '../components/first-steps.js';
-import { GroupCause } from '../components/group-cause.js';
-import { Loaded } from '../components/loaded.js';
-import { MissingTrackers } from '../components/missing.js';
-import { isHeld, waitOf } from '../components/run-table.js';
-import { type Column, Table } from '../components/table.js';
-import { RelativeTime, Time } from '../components/text.js';
-import { addressOf, runAddress } from '../state/address.js';
-import { call } from '../state/call.js';
-import { num, type Queue } from '../state/calls.js';
-import { useWatch } from '../state/live.js';
-import { t } from '../texts/texts.js';
-import { GroupKeys, HeldByKeys, useKeys } from './group-keys.js';
-import { askGroupLimits } from './limit-dialogs.js';
+import { formatCount, formatDuration } from '../format.ts';
+import { ActionButton, ask } from '../components/dialog.tsx';
+import { FirstSteps } from '../components/first-steps.tsx';
+import { GroupCause } from '../components/group-cause.tsx';
+import { Loaded } from '../components/loaded.tsx';
+import { MissingTrackers } from '../components/missing.tsx';
+import { isHeld, waitOf } from '../components/run-table.tsx';
+import { type Column, Table } from '../components/table.tsx';
+import { RelativeTime, Time } from '../components/text.tsx';
+import { addressOf, runAddress } from '../state/address.ts';
+import { call } from '../state/call.ts';
+import { num, type Queue } from '../state/calls.ts';
+import { useWatch } from '../state/live.ts';
+import { t } from '../texts/texts.ts';
+import { GroupKeys, HeldByKeys, useKeys } from './group-keys.tsx';
+import { askGroupLimits } from './limit-dialogs.tsx';
 
 /** Time after which ready work counts as stuck. */
 const stuckMs = 10_000;

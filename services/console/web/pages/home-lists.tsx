@@ -1,15 +1,15 @@
 import type { JSX } from 'preact';
-import { inPlainWords } from '../plain-text.js';
-import { formatType } from '../format.js';
-import { PeriodTag, RunDuration } from '../components/run-table.js';
-import { StateMark, useNeedsPerson } from '../components/state.js';
-import { RelativeTime, Time } from '../components/text.js';
-import { addressOf, runAddress, scheduleAddress } from '../state/address.js';
-import { num, type Response, type Run } from '../state/calls.js';
-import { useWatch } from '../state/live.js';
-import { t } from '../texts/texts.js';
-import { isOverdue } from '../schedules/choices.js';
-import { shownTaskId } from '../../../../shared/job/names/shown-task-id.js';
+import { inPlainWords } from '../plain-text.ts';
+import { formatType } from '../format.ts';
+import { PeriodTag, RunDuration } from '../components/run-table.tsx';
+import { StateMark, useNeedsPerson } from '../components/state.tsx';
+import { RelativeTime, Time } from '../components/text.tsx';
+import { addressOf, runAddress, scheduleAddress } from '../state/address.ts';
+import { num, type Response, type Run } from '../state/calls.ts';
+import { useWatch } from '../state/live.ts';
+import { t } from '../texts/texts.ts';
+import { isOverdue } from '../schedules/choices.ts';
+import { shownTaskId } from '../../../../shared/job/names/shown-task-id.ts';
 
 export const maxShownRows = 8;
 

@@ -1,20 +1,20 @@
 import type { JSX } from 'preact';
-import { OpenFailures } from '../failures/open-failures.js';
-import { backoffCount, useOpenFailures } from '../failures/open-work.js';
+import { OpenFailures } from '../failures/open-failures.tsx';
+import { backoffCount, useOpenFailures } from '../failures/open-work.ts';
 import { useRef } from 'preact/hooks';
-import { formatCount, formatDistance } from '../format.js';
-import { Problems } from '../alerts/problems.js';
-import { FirstSteps } from '../components/first-steps.js';
-import { History } from '../components/history.js';
-import { Icon } from '../components/icon.js';
-import { openGlobalSearch } from '../components/global-search.js';
-import { Loaded } from '../components/loaded.js';
-import { waitOf } from '../components/run-table.js';
-import { addressOf } from '../state/address.js';
-import { type Cluster, type Node, num, type Queue, type Response } from '../state/calls.js';
-import { useWatch } from '../state/live.js';
-import { t } from '../texts/texts.js';
-import { FiresNext, maxShownRows, RunningNow } from './home-lists.js';
+import { formatCount, formatDistance } from '../format.ts';
+import { Problems } from '../alerts/problems.tsx';
+import { FirstSteps } from '../components/first-steps.tsx';
+import { History } from '../components/history.tsx';
+import { Icon } from '../components/icon.tsx';
+import { openGlobalSearch } from '../components/global-search.tsx';
+import { Loaded } from '../components/loaded.tsx';
+import { waitOf } from '../components/run-table.tsx';
+import { addressOf } from '../state/address.ts';
+import { type Cluster, type Node, num, type Queue, type Response } from '../state/calls.ts';
+import { useWatch } from '../state/live.ts';
+import { t } from '../texts/texts.ts';
+import { FiresNext, maxShownRows, RunningNow } from './home-lists.tsx';
 
 const maxShownProblems = 10;
 

@@ -1,12 +1,12 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { ask } from '../components/dialog.js';
-import { TextField } from '../components/field.js';
-import { call, CallError } from '../state/call.js';
-import type { Key, Queue } from '../state/calls.js';
-import { keyTexts } from '../texts/key-texts.js';
-import { t } from '../texts/texts.js';
-import { overwriteGuard } from '../state/overwrite-guard.js';
+import { ask } from '../components/dialog.tsx';
+import { TextField } from '../components/field.tsx';
+import { call, CallError } from '../state/call.ts';
+import type { Key, Queue } from '../state/calls.ts';
+import { keyTexts } from '../texts/key-texts.ts';
+import { t } from '../texts/texts.ts';
+import { overwriteGuard } from '../state/overwrite-guard.ts';
 
 /** The limits of a dialog as typed, by field. */
 type Typed = Record<string, string>;

@@ -1,13 +1,13 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { errorText } from '../components/dialog.js';
-import { PasswordField } from '../components/password-field.js';
-import { Command } from '../components/text.js';
-import { addressOf, route } from '../state/address.js';
-import { call, send } from '../state/call.js';
-import { type Session, session, denialReason } from '../state/session.js';
-import { t } from '../texts/texts.js';
-import { askNewUser } from './user-form.js';
+import { errorText } from '../components/dialog.tsx';
+import { PasswordField } from '../components/password-field.tsx';
+import { Command } from '../components/text.tsx';
+import { addressOf, route } from '../state/address.ts';
+import { call, send } from '../state/call.ts';
+import { type Session, session, denialReason } from '../state/session.ts';
+import { t } from '../texts/texts.ts';
+import { askNewUser } from './user-form.tsx';
 
 /** The identity providers of the console, and why the last login through one has failed. */
 interface LoginOptions {

@@ -1,16 +1,16 @@
 import { Fragment, type JSX } from 'preact';
-import { formatDuration, formatShare, shortened } from '../format.js';
-import { ActionButton, ask } from '../components/dialog.js';
-import { Icon } from '../components/icon.js';
-import { Loaded } from '../components/loaded.js';
-import { MissingTrackers } from '../components/missing.js';
-import { type Column, Table } from '../components/table.js';
-import { Command, Time } from '../components/text.js';
-import { addressOf, route, setQuery } from '../state/address.js';
-import { call } from '../state/call.js';
-import { type Node, num } from '../state/calls.js';
-import { useWatch } from '../state/live.js';
-import { t } from '../texts/texts.js';
+import { formatDuration, formatShare, shortened } from '../format.ts';
+import { ActionButton, ask } from '../components/dialog.tsx';
+import { Icon } from '../components/icon.tsx';
+import { Loaded } from '../components/loaded.tsx';
+import { MissingTrackers } from '../components/missing.tsx';
+import { type Column, Table } from '../components/table.tsx';
+import { Command, Time } from '../components/text.tsx';
+import { addressOf, route, setQuery } from '../state/address.ts';
+import { call } from '../state/call.ts';
+import { type Node, num } from '../state/calls.ts';
+import { useWatch } from '../state/live.ts';
+import { t } from '../texts/texts.ts';
 
 /** Maximum clock offset without a warning. More makes times and leases unreliable. */
 const maxClockOffsetMs = 1_000;

@@ -1,18 +1,18 @@
 import type { JSX } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
-import { formatCount } from '../format.js';
-import { CauseName } from '../components/cause-name.js';
-import { ActionButton, ask, errorText } from '../components/dialog.js';
-import { Loaded } from '../components/loaded.js';
-import { notify } from '../components/notice.js';
-import { minuteText } from '../components/run-filters.js';
-import { RunTable } from '../components/run-table.js';
-import type { StateName } from '../components/state.js';
-import { addressOf, route, setQuery } from '../state/address.js';
-import { num, type Response } from '../state/calls.js';
-import { useWatch } from '../state/live.js';
-import { failedStates, blockingReasons, progressOf, type Refused, type Rerun, startRuns } from '../state/reruns.js';
-import { t } from '../texts/texts.js';
+import { formatCount } from '../format.ts';
+import { CauseName } from '../components/cause-name.tsx';
+import { ActionButton, ask, errorText } from '../components/dialog.tsx';
+import { Loaded } from '../components/loaded.tsx';
+import { notify } from '../components/notice.tsx';
+import { minuteText } from '../components/run-filters.tsx';
+import { RunTable } from '../components/run-table.tsx';
+import type { StateName } from '../components/state.tsx';
+import { addressOf, route, setQuery } from '../state/address.ts';
+import { num, type Response } from '../state/calls.ts';
+import { useWatch } from '../state/live.ts';
+import { failedStates, blockingReasons, progressOf, type Refused, type Rerun, startRuns } from '../state/reruns.ts';
+import { t } from '../texts/texts.ts';
 
 /** States of the new runs for each filter choice, by its name in the URL. */
 const choices = {

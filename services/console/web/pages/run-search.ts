@@ -1,8 +1,8 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { filterOf } from '../components/run-filters.js';
-import { route } from '../state/address.js';
-import { call } from '../state/call.js';
-import { num, type Run } from '../state/calls.js';
+import { filterOf } from '../components/run-filters.tsx';
+import { route } from '../state/address.ts';
+import { call } from '../state/call.ts';
+import { num, type Run } from '../state/calls.ts';
 
 /** Minimum runs on a page. With fewer, the search continues. */
 const minRunsOnPage = 30;

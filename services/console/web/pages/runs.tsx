@@ -1,22 +1,22 @@
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import { formatCount } from '../format.js';
-import { ActionButton, confirmedActionCount } from '../components/dialog.js';
-import { Filters, filterOf, hasFilter } from '../components/run-filters.js';
-import { RunListActions } from '../actions/run-list-actions.js';
-import { dismissRuns } from '../failures/dismiss.js';
-import { failureStateOf } from '../failures/failure-state.js';
-import { runBackoffsNow } from '../failures/run-backoffs.js';
-import { cancelRuns, runSeveralAgain } from '../components/run-actions.js';
-import { isLive, RunTable } from '../components/run-table.js';
-import { FirstSteps } from '../components/first-steps.js';
-import { Loaded } from '../components/loaded.js';
-import { Time } from '../components/text.js';
-import { addressOf, route } from '../state/address.js';
-import type { Queue, Run } from '../state/calls.js';
-import { useWatch } from '../state/live.js';
-import { t } from '../texts/texts.js';
-import { type ContinuedSearch, useContinuedSearch, useHeldBackRuns } from './run-search.js';
+import { formatCount } from '../format.ts';
+import { ActionButton, confirmedActionCount } from '../components/dialog.tsx';
+import { Filters, filterOf, hasFilter } from '../components/run-filters.tsx';
+import { RunListActions } from '../actions/run-list-actions.tsx';
+import { dismissRuns } from '../failures/dismiss.tsx';
+import { failureStateOf } from '../failures/failure-state.tsx';
+import { runBackoffsNow } from '../failures/run-backoffs.tsx';
+import { cancelRuns, runSeveralAgain } from '../components/run-actions.tsx';
+import { isLive, RunTable } from '../components/run-table.tsx';
+import { FirstSteps } from '../components/first-steps.tsx';
+import { Loaded } from '../components/loaded.tsx';
+import { Time } from '../components/text.tsx';
+import { addressOf, route } from '../state/address.ts';
+import type { Queue, Run } from '../state/calls.ts';
+import { useWatch } from '../state/live.ts';
+import { t } from '../texts/texts.ts';
+import { type ContinuedSearch, useContinuedSearch, useHeldBackRuns } from './run-search.ts';
 
 /** Page with the searchable list of runs. */
 export function Runs(): JSX.Element {

@@ -1,8 +1,8 @@
-import { filterOf } from '../components/run-filters.js';
-import { type CsvColumn, csvTime, csvZone, saveCsv } from '../save-csv.js';
-import { stateOf } from '../components/state.js';
-import { route } from '../state/address.js';
-import { num, type Run } from '../state/calls.js';
+import { filterOf } from '../components/run-filters.tsx';
+import { type CsvColumn, csvTime, csvZone, saveCsv } from '../save-csv.ts';
+import { stateOf } from '../components/state.tsx';
+import { route } from '../state/address.ts';
+import { num, type Run } from '../state/calls.ts';
 
 /** Columns of the export. The headings are the contract's field names, in every language. */
 const columns: readonly CsvColumn<Run>[] = [

@@ -1,15 +1,15 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { ActionButton, ask } from '../components/dialog.js';
-import { Loaded } from '../components/loaded.js';
-import { notify } from '../components/notice.js';
-import { type Column, Table } from '../components/table.js';
-import { RelativeTime, Time } from '../components/text.js';
-import { call } from '../state/call.js';
-import { num, type Response } from '../state/calls.js';
-import { useWatch } from '../state/live.js';
-import { denialReason } from '../state/session.js';
-import { t } from '../texts/texts.js';
+import { ActionButton, ask } from '../components/dialog.tsx';
+import { Loaded } from '../components/loaded.tsx';
+import { notify } from '../components/notice.tsx';
+import { type Column, Table } from '../components/table.tsx';
+import { RelativeTime, Time } from '../components/text.tsx';
+import { call } from '../state/call.ts';
+import { num, type Response } from '../state/calls.ts';
+import { useWatch } from '../state/live.ts';
+import { denialReason } from '../state/session.ts';
+import { t } from '../texts/texts.ts';
 
 type Session = NonNullable<Response<'UserService/ListSessions'>['sessions']>[number];
 

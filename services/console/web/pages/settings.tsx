@@ -1,15 +1,15 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { ask } from '../components/dialog.js';
-import { notify } from '../components/notice.js';
-import { PasswordField } from '../components/password-field.js';
-import { PreferenceFields } from '../components/preference-fields.js';
-import { Command } from '../components/text.js';
-import { call } from '../state/call.js';
-import { session } from '../state/session.js';
-import { t } from '../texts/texts.js';
-import { Users } from './users.js';
-import { Sessions } from './sessions.js';
+import { ask } from '../components/dialog.tsx';
+import { notify } from '../components/notice.tsx';
+import { PasswordField } from '../components/password-field.tsx';
+import { PreferenceFields } from '../components/preference-fields.tsx';
+import { Command } from '../components/text.tsx';
+import { call } from '../state/call.ts';
+import { session } from '../state/session.ts';
+import { t } from '../texts/texts.ts';
+import { Users } from './users.tsx';
+import { Sessions } from './sessions.tsx';
 
 /** Settings page: preferences, users and sessions. */
 export function Settings(): JSX.Element {

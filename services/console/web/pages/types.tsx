@@ -1,19 +1,19 @@
 import type { JSX } from 'preact';
-import { formatCount, formatDuration, formatShare, formatType } from '../format.js';
-import { Bars } from '../components/bars.js';
-import { FirstSteps } from '../components/first-steps.js';
-import { History, rangeOf } from '../components/history.js';
-import { Loaded } from '../components/loaded.js';
-import { Field, FilterForm, TimeRangeSelect, timesOf } from '../components/run-filters.js';
-import { RunTable } from '../components/run-table.js';
-import { type Column, Table } from '../components/table.js';
-import { chosenOrder, type Sorting, SortSelect } from '../lists/sort.js';
-import { useWholeList } from '../lists/whole-list.js';
-import { addressOf, route, toSegment } from '../state/address.js';
-import { num, type TypeNumbers } from '../state/calls.js';
-import { useWatch } from '../state/live.js';
-import { t } from '../texts/texts.js';
-import { CauseList, NoMatches } from './failures.js';
+import { formatCount, formatDuration, formatShare, formatType } from '../format.ts';
+import { Bars } from '../components/bars.tsx';
+import { FirstSteps } from '../components/first-steps.tsx';
+import { History, rangeOf } from '../components/history.tsx';
+import { Loaded } from '../components/loaded.tsx';
+import { Field, FilterForm, TimeRangeSelect, timesOf } from '../components/run-filters.tsx';
+import { RunTable } from '../components/run-table.tsx';
+import { type Column, Table } from '../components/table.tsx';
+import { chosenOrder, type Sorting, SortSelect } from '../lists/sort.tsx';
+import { useWholeList } from '../lists/whole-list.ts';
+import { addressOf, route, toSegment } from '../state/address.ts';
+import { num, type TypeNumbers } from '../state/calls.ts';
+import { useWatch } from '../state/live.ts';
+import { t } from '../texts/texts.ts';
+import { CauseList, NoMatches } from './failures.tsx';
 
 /** Returns the URL of a type. All names get the prefix "=", because the default type has an empty one. */
 export function typeAddress(group: string, type: string): string {

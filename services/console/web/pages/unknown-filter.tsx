@@ -1,10 +1,10 @@
 import type { JSX } from 'preact';
-import { failureStates } from '../../../../shared/job/run-states.js';
-import { parseDuration } from '../../../../shared/time/duration.js';
-import { choiceNames, spans, timeOf } from '../components/run-filters.js';
-import { addressOf, type Route, route } from '../state/address.js';
-import { t } from '../texts/texts.js';
-import { scheduleChoices } from '../schedules/choices.js';
+import { failureStates } from '../../../../shared/job/run-states.ts';
+import { parseDuration } from '../../../../shared/time/duration.ts';
+import { choiceNames, spans, timeOf } from '../components/run-filters.tsx';
+import { addressOf, type Route, route } from '../state/address.ts';
+import { t } from '../texts/texts.ts';
+import { scheduleChoices } from '../schedules/choices.ts';
 
 type Check = (value: string) => boolean;
 

@@ -1,13 +1,13 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { ask } from '../components/dialog.js';
-import { TextField } from '../components/field.js';
-import { PasswordField } from '../components/password-field.js';
-import { type ChosenRights, toChoice, toRoles } from '../rights.js';
-import { call } from '../state/call.js';
-import type { Response } from '../state/calls.js';
-import { t } from '../texts/texts.js';
-import { overwriteGuard } from '../state/overwrite-guard.js';
+import { ask } from '../components/dialog.tsx';
+import { TextField } from '../components/field.tsx';
+import { PasswordField } from '../components/password-field.tsx';
+import { type ChosenRights, toChoice, toRoles } from '../rights.ts';
+import { call } from '../state/call.ts';
+import type { Response } from '../state/calls.ts';
+import { t } from '../texts/texts.ts';
+import { overwriteGuard } from '../state/overwrite-guard.ts';
 
 export type User = NonNullable<Response<'UserService/ListUsers'>['users']>[number];
 

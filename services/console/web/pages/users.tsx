@@ -1,16 +1,16 @@
 import type { JSX } from 'preact';
-import { ActionBar } from '../actions/action-bar.js';
-import { ActionButton, ask } from '../components/dialog.js';
-import { Loaded } from '../components/loaded.js';
-import { type Column, Table } from '../components/table.js';
-import { Time } from '../components/text.js';
-import { toChoice } from '../rights.js';
-import { call } from '../state/call.js';
-import { num } from '../state/calls.js';
-import { useWatch } from '../state/live.js';
-import { denialReason } from '../state/session.js';
-import { t } from '../texts/texts.js';
-import { askEditUser, askNewUser, type User } from './user-form.js';
+import { ActionBar } from '../actions/action-bar.tsx';
+import { ActionButton, ask } from '../components/dialog.tsx';
+import { Loaded } from '../components/loaded.tsx';
+import { type Column, Table } from '../components/table.tsx';
+import { Time } from '../components/text.tsx';
+import { toChoice } from '../rights.ts';
+import { call } from '../state/call.ts';
+import { num } from '../state/calls.ts';
+import { useWatch } from '../state/live.ts';
+import { denialReason } from '../state/session.ts';
+import { t } from '../texts/texts.ts';
+import { askEditUser, askNewUser, type User } from './user-form.tsx';
 
 function Rights({ roles = [] }: User): JSX.Element {
   const { kind, groups } = toChoice(roles);

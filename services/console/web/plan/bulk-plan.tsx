@@ -1,12 +1,12 @@
 import type { Signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
-import { type PlanRow, withPlanOf } from '../../../../shared/rerun/plan.js';
-import type { Run } from '../state/calls.js';
-import { t } from '../texts/texts.js';
-import { errorText } from '../components/dialog.js';
-import { nameWithPeriod } from '../components/names.js';
-import { Plan } from './plan.js';
+import { type PlanRow, withPlanOf } from '../../../../shared/rerun/plan.ts';
+import type { Run } from '../state/calls.ts';
+import { t } from '../texts/texts.ts';
+import { errorText } from '../components/dialog.tsx';
+import { nameWithPeriod } from '../components/names.tsx';
+import { Plan } from './plan.tsx';
 
 /** Passes the plan of each run to `take`, until that returns false. */
 export type ReadPlans = (take: (run: Run, plan: PlanRow[]) => boolean) => Promise<void>;

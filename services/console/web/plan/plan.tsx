@@ -1,12 +1,12 @@
 import type { JSX } from 'preact';
-import { withoutCommands } from '../plain-text.js';
+import { withoutCommands } from '../plain-text.ts';
 import { useContext, useEffect, useState } from 'preact/hooks';
-import { labelOf, type PlanRow, undoneStepsIn, withoutAdvice } from '../../../../shared/rerun/plan.js';
-import { describeRow } from '../../../../shared/rerun/plan-words.js';
-import { call } from '../state/call.js';
-import type { Request, Run } from '../state/calls.js';
-import { t } from '../texts/texts.js';
-import { DialogFailure } from '../components/dialog.js';
+import { labelOf, type PlanRow, undoneStepsIn, withoutAdvice } from '../../../../shared/rerun/plan.ts';
+import { describeRow } from '../../../../shared/rerun/plan-words.ts';
+import { call } from '../state/call.ts';
+import type { Request, Run } from '../state/calls.ts';
+import { t } from '../texts/texts.ts';
+import { DialogFailure } from '../components/dialog.tsx';
 
 /** Shows the rows of a plan, except those that the refusal in its dialog has. */
 export function Plan({ rows }: { rows: readonly PlanRow[] }): JSX.Element | null {

@@ -1,6 +1,6 @@
-import { num, type Request, type Schedule } from '../state/calls.js';
-import { now } from '../state/time.js';
-import { t } from '../texts/texts.js';
+import { num, type Request, type Schedule } from '../state/calls.ts';
+import { now } from '../state/time.ts';
+import { t } from '../texts/texts.ts';
 
 /** Delay after which a fire is overdue. */
 const overdueAfterMs = 60_000;

@@ -1,7 +1,7 @@
 /** The question whether a changed payload or parameter is for a sample or for the whole period. */
 import type { Signal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { scheduleTexts } from '../texts/schedules/restore-and-sample.js';
+import { scheduleTexts } from '../texts/schedules/restore-and-sample.ts';
 
 /** The answer. Undefined until the user has given one. */
 export type Coverage = 'sample' | 'wholePeriod' | undefined;

@@ -1,14 +1,14 @@
 import type { JSX } from 'preact';
-import { formatCount, formatDuration } from '../format.js';
-import { Bars } from '../components/bars.js';
-import { Loaded } from '../components/loaded.js';
-import { Plot } from '../components/plot.js';
-import { type Column, Table } from '../components/table.js';
-import { Time } from '../components/text.js';
-import { addressOf, route, scheduleAddress } from '../state/address.js';
-import { num, type Response } from '../state/calls.js';
-import { useWatch } from '../state/live.js';
-import { t } from '../texts/texts.js';
+import { formatCount, formatDuration } from '../format.ts';
+import { Bars } from '../components/bars.tsx';
+import { Loaded } from '../components/loaded.tsx';
+import { Plot } from '../components/plot.tsx';
+import { type Column, Table } from '../components/table.tsx';
+import { Time } from '../components/text.tsx';
+import { addressOf, route, scheduleAddress } from '../state/address.ts';
+import { num, type Response } from '../state/calls.ts';
+import { useWatch } from '../state/live.ts';
+import { t } from '../texts/texts.ts';
 
 type Forecast = NonNullable<Response<'ScheduleService/ForecastSchedules'>['schedules']>[number];
 

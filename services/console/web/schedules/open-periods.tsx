@@ -1,11 +1,11 @@
 import type { JSX } from 'preact';
-import { ActionButton, ask } from '../components/dialog.js';
-import { Icon } from '../components/icon.js';
-import { call } from '../state/call.js';
-import { num, type Schedule } from '../state/calls.js';
-import { changeTexts } from '../texts/change-texts.js';
-import { t } from '../texts/texts.js';
-import { askPeriods } from './period-dialog.js';
+import { ActionButton, ask } from '../components/dialog.tsx';
+import { Icon } from '../components/icon.tsx';
+import { call } from '../state/call.ts';
+import { num, type Schedule } from '../state/calls.ts';
+import { changeTexts } from '../texts/change-texts.ts';
+import { t } from '../texts/texts.ts';
+import { askPeriods } from './period-dialog.tsx';
 
 /** The failed periods of a schedule, each with the buttons that close it. */
 export function OpenPeriods({ schedule }: { schedule: Schedule }): JSX.Element | null {

@@ -1,3 +1,3 @@
 /* The pages of schedules, which are loaded together on demand. */
-export { Schedule } from './schedule.js';
-export { Schedules } from './schedules.js';
+export { Schedule } from './schedule.tsx';
+export { Schedules } from './schedules.tsx';

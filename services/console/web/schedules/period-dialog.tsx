@@ -2,17 +2,17 @@
 import { type Signal, signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { ask, errorText } from '../components/dialog.js';
-import { TextField } from '../components/field.js';
-import { askAgain } from '../components/ask-again.js';
-import { Mark } from '../components/state.js';
-import { call } from '../state/call.js';
-import { num, type Period, type Schedule } from '../state/calls.js';
-import { newId } from '../state/new-id.js';
-import { changeTexts } from '../texts/change-texts.js';
-import { t } from '../texts/texts.js';
-import { lookOfPeriod } from './period-look.js';
-import { shownTaskId } from '../../../../shared/job/names/shown-task-id.js';
+import { ask, errorText } from '../components/dialog.tsx';
+import { TextField } from '../components/field.tsx';
+import { askAgain } from '../components/ask-again.tsx';
+import { Mark } from '../components/state.tsx';
+import { call } from '../state/call.ts';
+import { num, type Period, type Schedule } from '../state/calls.ts';
+import { newId } from '../state/new-id.ts';
+import { changeTexts } from '../texts/change-texts.ts';
+import { t } from '../texts/texts.ts';
+import { lookOfPeriod } from './period-look.ts';
+import { shownTaskId } from '../../../../shared/job/names/shown-task-id.ts';
 
 interface Choice {
   from: string;

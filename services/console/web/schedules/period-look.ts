@@ -1,6 +1,6 @@
-import type { IconName } from '../components/icon.js';
-import type { Period } from '../state/calls.js';
-import { changeTexts } from '../texts/change-texts.js';
+import type { IconName } from '../components/icon.tsx';
+import type { Period } from '../state/calls.ts';
+import { changeTexts } from '../texts/change-texts.ts';
 
 const looks: Readonly<Record<string, readonly [colour: string, icon: IconName]>> = {
   done: ['succeeded', 'check'],

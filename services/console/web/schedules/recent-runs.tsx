@@ -1,17 +1,17 @@
 import { type Signal, signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { formatFullTime } from '../format.js';
-import { Icon } from '../components/icon.js';
-import { isLive } from '../components/run-table.js';
-import { badStates, failedStepsText, lookOf, Mark, stateOf } from '../components/state.js';
-import { runAddress } from '../state/address.js';
-import { call } from '../state/call.js';
-import { num, type Run, type Schedule } from '../state/calls.js';
-import { connection } from '../state/live.js';
-import { session } from '../state/session.js';
-import { t } from '../texts/texts.js';
-import { isOverdue } from './choices.js';
+import { formatFullTime } from '../format.ts';
+import { Icon } from '../components/icon.tsx';
+import { isLive } from '../components/run-table.tsx';
+import { badStates, failedStepsText, lookOf, Mark, stateOf } from '../components/state.tsx';
+import { runAddress } from '../state/address.ts';
+import { call } from '../state/call.ts';
+import { num, type Run, type Schedule } from '../state/calls.ts';
+import { connection } from '../state/live.ts';
+import { session } from '../state/session.ts';
+import { t } from '../texts/texts.ts';
+import { isOverdue } from './choices.ts';
 
 const maxShownRuns = 6;
 /** Pause between two reads of a row in view: while one of its runs is live, and for runs that people start. */

@@ -1,21 +1,21 @@
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { shownTaskId } from '../../../../shared/job/names/shown-task-id.js';
-import { Fact } from '../components/fact.js';
-import { Icon } from '../components/icon.js';
-import { Loaded } from '../components/loaded.js';
-import { onDemand, WithWorkflows } from '../components/on-demand.js';
-import { isLive } from '../components/run-table.js';
-import { badStates, stateOf, StateMark } from '../components/state.js';
-import { Block, Elapsed, Time } from '../components/text.js';
-import { runAddress, setQuery } from '../state/address.js';
-import { num, type Run } from '../state/calls.js';
-import { useWatch } from '../state/live.js';
-import { denialReason } from '../state/session.js';
-import { changeTexts } from '../texts/change-texts.js';
-import { t } from '../texts/texts.js';
+import { shownTaskId } from '../../../../shared/job/names/shown-task-id.ts';
+import { Fact } from '../components/fact.tsx';
+import { Icon } from '../components/icon.tsx';
+import { Loaded } from '../components/loaded.tsx';
+import { onDemand, WithWorkflows } from '../components/on-demand.tsx';
+import { isLive } from '../components/run-table.tsx';
+import { badStates, stateOf, StateMark } from '../components/state.tsx';
+import { Block, Elapsed, Time } from '../components/text.tsx';
+import { runAddress, setQuery } from '../state/address.ts';
+import { num, type Run } from '../state/calls.ts';
+import { useWatch } from '../state/live.ts';
+import { denialReason } from '../state/session.ts';
+import { changeTexts } from '../texts/change-texts.ts';
+import { t } from '../texts/texts.ts';
 
-const WithLog = onDemand(() => import('../components/log.js'));
+const WithLog = onDemand(() => import('../components/log.tsx'));
 
 /** Shows a run in the panel, or closes the panel. The filters of the previous log do not apply to the next one. */
 function showInPanel(id: string | undefined): void {

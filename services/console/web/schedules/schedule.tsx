@@ -1,29 +1,29 @@
 import type { JSX } from 'preact';
-import { summaryOf } from '../../../../shared/schedule/lists/schedule-summary.js';
-import { OpenPeriods } from './open-periods.js';
-import { RunGrid } from './run-grid.js';
-import { formatCount, formatFire, formatTime, formatType, zoneMark } from '../format.js';
-import { firesWhen } from '../firing.js';
-import { JobDetails } from '../components/job-details.js';
-import { Fact } from '../components/fact.js';
-import { Loaded } from '../components/loaded.js';
-import { About } from '../components/names.js';
-import { PeriodTag, RunTable } from '../components/run-table.js';
-import { ScheduleActions, SkipButton } from '../components/schedule-actions.js';
-import { StateMark } from '../components/state.js';
-import { RelativeTime, Time } from '../components/text.js';
-import { onDemand, WithWorkflows } from '../components/on-demand.js';
-import { addressOf, route, scheduleAddress } from '../state/address.js';
-import { num, type Job, type Response, type Run, type Schedule as ScheduleData } from '../state/calls.js';
-import { useWatch, type Watched } from '../state/live.js';
-import { changeTexts } from '../texts/change-texts.js';
-import { t } from '../texts/texts.js';
-import { isOverdue } from './choices.js';
-import { ScheduleMark, unread } from './recent-runs.js';
-import { inputZone } from '../zones.js';
-import { shownTaskId } from '../../../../shared/job/names/shown-task-id.js';
+import { summaryOf } from '../../../../shared/schedule/lists/schedule-summary.ts';
+import { OpenPeriods } from './open-periods.tsx';
+import { RunGrid } from './run-grid.tsx';
+import { formatCount, formatFire, formatTime, formatType, zoneMark } from '../format.ts';
+import { firesWhen } from '../firing.ts';
+import { JobDetails } from '../components/job-details.tsx';
+import { Fact } from '../components/fact.tsx';
+import { Loaded } from '../components/loaded.tsx';
+import { About } from '../components/names.tsx';
+import { PeriodTag, RunTable } from '../components/run-table.tsx';
+import { ScheduleActions, SkipButton } from '../components/schedule-actions.tsx';
+import { StateMark } from '../components/state.tsx';
+import { RelativeTime, Time } from '../components/text.tsx';
+import { onDemand, WithWorkflows } from '../components/on-demand.tsx';
+import { addressOf, route, scheduleAddress } from '../state/address.ts';
+import { num, type Job, type Response, type Run, type Schedule as ScheduleData } from '../state/calls.ts';
+import { useWatch, type Watched } from '../state/live.ts';
+import { changeTexts } from '../texts/change-texts.ts';
+import { t } from '../texts/texts.ts';
+import { isOverdue } from './choices.ts';
+import { ScheduleMark, unread } from './recent-runs.tsx';
+import { inputZone } from '../zones.ts';
+import { shownTaskId } from '../../../../shared/job/names/shown-task-id.ts';
 
-const WithVersions = onDemand(() => import('../forms/versions.js'));
+const WithVersions = onDemand(() => import('../forms/versions.tsx'));
 
 /** Formats the scheduled time of a run, or its due time. */
 function timeOf(run: Run, { job }: ScheduleData): string {

@@ -1,6 +1,6 @@
-import type { Method, Request, Response } from './calls.js';
-import { narrowAnswer, narrowRequest } from './namespace.js';
-import { clearSession } from './session.js';
+import type { Method, Request, Response } from './calls.ts';
+import { narrowAnswer, narrowRequest } from './namespace.ts';
+import { clearSession } from './session.ts';
 
 /** Error body of a failed call. */
 export interface Failure {

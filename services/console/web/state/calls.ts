@@ -1,4 +1,4 @@
-import type { RequestOf, ResponseOf, UnaryName } from '../../../../shared/grpc/methods.js';
+import type { RequestOf, ResponseOf, UnaryName } from '../../../../shared/grpc/methods.ts';
 
 /** JSON form of a message. Fields with default values are omitted; large numbers and bytes (base64) are strings. */
 export type Wire<T> = T extends string | boolean

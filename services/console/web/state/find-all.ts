@@ -1,6 +1,6 @@
-import { t } from '../texts/texts.js';
-import { call, CallError } from './call.js';
-import type { Request, Run, Schedule } from './calls.js';
+import { t } from '../texts/texts.ts';
+import { call, CallError } from './call.ts';
+import type { Request, Run, Schedule } from './calls.ts';
 
 /** Maximum number of runs or schedules that a page changes one by one. */
 const maxFoundItems = 10_000;

@@ -1,10 +1,10 @@
 import { type Signal, signal } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { type Patch, patched } from '../../live/patch.js';
-import { type Failure, send } from './call.js';
-import type { Method, Request, Response } from './calls.js';
-import { narrowAnswer, narrowRequest } from './namespace.js';
-import { session } from './session.js';
+import { type Patch, patched } from '../../live/patch.ts';
+import { type Failure, send } from './call.ts';
+import type { Method, Request, Response } from './calls.ts';
+import { narrowAnswer, narrowRequest } from './namespace.ts';
+import { session } from './session.ts';
 
 /** Latest result of a call that is polled while it is on screen. */
 export interface Watched<T> {

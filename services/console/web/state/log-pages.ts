@@ -1,8 +1,8 @@
 import { useEffect, useState } from 'preact/hooks';
-import { call } from './call.js';
-import type { LogLine } from './calls.js';
-import { useWatch } from './live.js';
-import { errorText } from '../components/dialog.js';
+import { call } from './call.ts';
+import type { LogLine } from './calls.ts';
+import { useWatch } from './live.ts';
+import { errorText } from '../components/dialog.tsx';
 
 /** Number of lines in the first load, and in the watched page. */
 const pageSize = 1_000;

@@ -1,6 +1,6 @@
-import type { Method } from './calls.js';
-import type * as Narrowing from './narrowing.js';
-import { preferences } from './preferences.js';
+import type { Method } from './calls.ts';
+import type * as Narrowing from './narrowing.ts';
+import { preferences } from './preferences.ts';
 
 type Message = Record<string, unknown>;
 
@@ -11,7 +11,7 @@ let narrowing: typeof Narrowing | undefined;
 
 /** Loads what the functions below need. Call this before the first request. */
 export async function loadNamespace(): Promise<void> {
-  if (namespace) narrowing = await import('./narrowing.js');
+  if (namespace) narrowing = await import('./narrowing.ts');
 }
 
 /** Limits a list of all groups to the namespace. Other requests stay as they are, so links to other groups work. */

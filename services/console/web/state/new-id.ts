@@ -1,4 +1,4 @@
-import { now } from './time.js';
+import { now } from './time.ts';
 
 /** Returns a UUIDv7 by the clock of the console. `crypto.randomUUID` would need HTTPS. */
 export function newId(): string {

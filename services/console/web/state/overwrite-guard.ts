@@ -1,4 +1,4 @@
-import { t } from '../texts/texts.js';
+import { t } from '../texts/texts.ts';
 
 type Texts = Readonly<Record<string, string>>;
 

@@ -1,6 +1,6 @@
 import { signal } from '@preact/signals';
-import { call } from './call.js';
-import { type Request, type Response } from './calls.js';
+import { call } from './call.ts';
+import { type Request, type Response } from './calls.ts';
 
 /** A bulk retry of failed runs. All fields are in the URL of its page. */
 export interface Rerun {

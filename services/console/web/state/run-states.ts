@@ -1,5 +1,5 @@
-import type { IconName } from '../components/icon.js';
-import type { Run } from './calls.js';
+import type { IconName } from '../components/icon.tsx';
+import type { Run } from './calls.ts';
 
 /** Icon of each run state, by short name. The colour follows from the name (see tokens.css). */
 export const stateIcons = {

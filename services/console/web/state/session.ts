@@ -1,7 +1,7 @@
 import { signal } from '@preact/signals';
-import type { KindView } from '../catalog/kind-view.js';
-import { t } from '../texts/texts.js';
-import type { Method } from './calls.js';
+import type { KindView } from '../catalog/kind-view.ts';
+import { t } from '../texts/texts.ts';
+import type { Method } from './calls.ts';
 
 /** Session of the current user. */
 export interface Session {

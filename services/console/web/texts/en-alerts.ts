@@ -1,4 +1,4 @@
-import { counted } from './en-counted.js';
+import { counted } from './en-counted.ts';
 
 /** Texts of a kind of the catalog. A kind or field without any is shown by its name. */
 interface KindTexts {

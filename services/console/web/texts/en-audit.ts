@@ -1,4 +1,4 @@
-import { counted } from './en-counted.js';
+import { counted } from './en-counted.ts';
 
 /** Target and group of an audited change. */
 export interface ChangeTarget {

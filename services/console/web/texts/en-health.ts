@@ -1,4 +1,4 @@
-import { counted } from './en-counted.js';
+import { counted } from './en-counted.ts';
 
 /** English texts for the health of runs and schedules. */
 export const enHealth = {

@@ -1,4 +1,4 @@
-import { counted } from './en-counted.js';
+import { counted } from './en-counted.ts';
 
 /** English texts for backfills, versions and forecasts of schedules. */
 export const enPeriods = {

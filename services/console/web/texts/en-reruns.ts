@@ -1,5 +1,5 @@
-import { counted } from './en-counted.js';
-import { englishPlan } from '../../../../shared/rerun/english-plan.js';
+import { counted } from './en-counted.ts';
+import { englishPlan } from '../../../../shared/rerun/english-plan.ts';
 
 /** English texts for bulk retries and cancels. */
 export const enReruns = {

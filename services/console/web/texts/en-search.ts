@@ -1,4 +1,4 @@
-import { counted } from './en-counted.js';
+import { counted } from './en-counted.ts';
 
 /** English texts for searches and for actions on their results. */
 export const enSearch = {

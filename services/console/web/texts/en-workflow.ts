@@ -1,4 +1,4 @@
-import { counted } from './en-counted.js';
+import { counted } from './en-counted.ts';
 
 const all = new Intl.ListFormat('en');
 const number = new Intl.NumberFormat('en');

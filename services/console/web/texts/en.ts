@@ -1,15 +1,15 @@
-import { enFailures } from '../failures/en.js';
-import { enAlerts } from './en-alerts.js';
-import { enAudit } from './en-audit.js';
-import { counted } from './en-counted.js';
-import { enFrame } from './en-frame.js';
-import { enHealth } from './en-health.js';
-import { enPeriods } from './en-periods.js';
-import { enReruns } from './en-reruns.js';
-import { enSearch } from './en-search.js';
-import { enStatistics } from './en-statistics.js';
-import { enUsers } from './en-users.js';
-import { enWorkflow } from './en-workflow.js';
+import { enFailures } from '../failures/en.ts';
+import { enAlerts } from './en-alerts.ts';
+import { enAudit } from './en-audit.ts';
+import { counted } from './en-counted.ts';
+import { enFrame } from './en-frame.ts';
+import { enHealth } from './en-health.ts';
+import { enPeriods } from './en-periods.ts';
+import { enReruns } from './en-reruns.ts';
+import { enSearch } from './en-search.ts';
+import { enStatistics } from './en-statistics.ts';
+import { enUsers } from './en-users.ts';
+import { enWorkflow } from './en-workflow.ts';
 
 const list = new Intl.ListFormat('en');
 const weekdays = ['Sundays', 'Mondays', 'Tuesdays', 'Wednesdays', 'Thursdays', 'Fridays', 'Saturdays'];

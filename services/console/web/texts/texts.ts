@@ -1,4 +1,4 @@
-import type { en } from './en.js';
+import type { en } from './en.ts';
 
 /** All texts of the console. Other languages have the same ones: a missing text is a type error. */
 export type Texts = typeof en;
@@ -7,5 +7,5 @@ export type Texts = typeof en;
 export let t: Texts;
 
 export async function loadTexts(language: string): Promise<void> {
-  t = language === 'zh-CN' ? (await import('./zh-CN.js')).zhCN : (await import('./en.js')).en;
+  t = language === 'zh-CN' ? (await import('./zh-CN.ts')).zhCN : (await import('./en.ts')).en;
 }

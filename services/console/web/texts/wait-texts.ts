@@ -1,6 +1,6 @@
-import { preferences } from '../state/preferences.js';
-import { enWaits } from './en-waits.js';
-import { zhWaits } from './zh-waits.js';
+import { preferences } from '../state/preferences.ts';
+import { enWaits } from './en-waits.ts';
+import { zhWaits } from './zh-waits.ts';
 
 /** Returns the texts of waits in the language of the viewer. They are not part of `t`, which every page loads. */
 export function waitTexts(): typeof enWaits {

@@ -1,15 +1,15 @@
-import { zhFailures } from '../failures/zh.js';
-import { zhAlerts } from './zh-alerts.js';
-import { zhAudit } from './zh-audit.js';
-import { zhHealth } from './zh-health.js';
-import { zhPeriods } from './zh-periods.js';
-import { zhReruns } from './zh-reruns.js';
-import { zhSearch } from './zh-search.js';
-import { zhStatistics } from './zh-statistics.js';
-import type { Texts } from './texts.js';
-import { zhFrame } from './zh-frame.js';
-import { zhUsers } from './zh-users.js';
-import { zhWorkflow } from './zh-workflow.js';
+import { zhFailures } from '../failures/zh.ts';
+import { zhAlerts } from './zh-alerts.ts';
+import { zhAudit } from './zh-audit.ts';
+import { zhHealth } from './zh-health.ts';
+import { zhPeriods } from './zh-periods.ts';
+import { zhReruns } from './zh-reruns.ts';
+import { zhSearch } from './zh-search.ts';
+import { zhStatistics } from './zh-statistics.ts';
+import type { Texts } from './texts.ts';
+import { zhFrame } from './zh-frame.ts';
+import { zhUsers } from './zh-users.ts';
+import { zhWorkflow } from './zh-workflow.ts';
 
 const list = new Intl.ListFormat('zh-CN');
 const weekdays = ['周日', '周一', '周二', '周三', '周四', '周五', '周六'];

@@ -1,4 +1,4 @@
-import type { enAlerts } from './en-alerts.js';
+import type { enAlerts } from './en-alerts.ts';
 
 /** Simplified Chinese texts of problems, alerts and the catalog. */
 export const zhAlerts: typeof enAlerts = {

@@ -1,4 +1,4 @@
-import type { ChangeTarget, enAudit } from './en-audit.js';
+import type { ChangeTarget, enAudit } from './en-audit.ts';
 
 const words = (name: string, verb: string, object: (what: ChangeTarget) => string) => ({
   name,

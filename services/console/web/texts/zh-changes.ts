@@ -1,4 +1,4 @@
-import type { enChanges } from './en-changes.js';
+import type { enChanges } from './en-changes.ts';
 
 /** Simplified Chinese texts of the questions before changes, the step editor and the catalog's forms. */
 export const zhChanges: typeof enChanges = {

@@ -1,4 +1,4 @@
-import type { enForms } from './en-forms.js';
+import type { enForms } from './en-forms.ts';
 
 /** Simplified Chinese texts of the forms and details of jobs. */
 export const zhForms = {

@@ -1,4 +1,4 @@
-import type { enFrame } from './en-frame.js';
+import type { enFrame } from './en-frame.ts';
 
 /** Simplified Chinese texts of the navigation and layout. */
 export const zhFrame = {

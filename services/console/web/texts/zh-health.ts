@@ -1,5 +1,5 @@
-import type { enHealth } from './en-health.js';
-import { explanations, runMessage } from './zh-servers.js';
+import type { enHealth } from './en-health.ts';
+import { explanations, runMessage } from './zh-servers.ts';
 
 /** Chinese texts for the health of runs and schedules. */
 export const zhHealth = {

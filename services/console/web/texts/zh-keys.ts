@@ -1,4 +1,4 @@
-import type { enKeys } from './en-keys.js';
+import type { enKeys } from './en-keys.ts';
 
 /** Simplified Chinese texts of limit keys. */
 export const zhKeys = {

@@ -1,4 +1,4 @@
-import type { enPeriods } from './en-periods.js';
+import type { enPeriods } from './en-periods.ts';
 
 /** Simplified Chinese texts for backfills, versions and forecasts of schedules. */
 export const zhPeriods = {

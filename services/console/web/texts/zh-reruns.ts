@@ -1,4 +1,4 @@
-import type { enReruns } from './en-reruns.js';
+import type { enReruns } from './en-reruns.ts';
 
 /** Simplified Chinese texts for bulk retries and cancels. */
 export const zhReruns = {

@@ -1,4 +1,4 @@
-import type { enSearch } from './en-search.js';
+import type { enSearch } from './en-search.ts';
 
 const schedules = (count: number): string => `${count.toLocaleString('zh-CN')} 个定时计划`;
 

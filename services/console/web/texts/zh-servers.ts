@@ -1,6 +1,6 @@
 /** Chinese for the texts that servers and workers write in English. */
-import type { WaitReason } from '../../../../shared/grpc/generated/lts/v1/WaitReason.js';
-import type { ProblemKindName } from '../../../../shared/problems/problem-kinds.js';
+import type { WaitReason } from '../../../../shared/grpc/generated/lts/v1/WaitReason.ts';
+import type { ProblemKindName } from '../../../../shared/problems/problem-kinds.ts';
 
 /** The meaning and the remedy of each reason for waiting. */
 const reasons: Record<Exclude<WaitReason & string, 'WAIT_REASON_UNSPECIFIED'>, string> = {

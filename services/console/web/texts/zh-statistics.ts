@@ -1,4 +1,4 @@
-import type { enStatistics } from './en-statistics.js';
+import type { enStatistics } from './en-statistics.ts';
 
 /** Simplified Chinese texts for statistics. */
 export const zhStatistics = {

@@ -1,4 +1,4 @@
-import type { enUsers } from './en-users.js';
+import type { enUsers } from './en-users.ts';
 
 /** Simplified Chinese texts for login, users and settings. */
 export const zhUsers = {

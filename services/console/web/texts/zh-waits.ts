@@ -1,4 +1,4 @@
-import type { enWaits } from './en-waits.js';
+import type { enWaits } from './en-waits.ts';
 
 /** Simplified Chinese texts of waits, checkpoints and signals. */
 export const zhWaits: typeof enWaits = {

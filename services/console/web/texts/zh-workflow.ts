@@ -1,4 +1,4 @@
-import type { enWorkflow } from './en-workflow.js';
+import type { enWorkflow } from './en-workflow.ts';
 
 const all = new Intl.ListFormat('zh-CN');
 const number = new Intl.NumberFormat('zh-CN');

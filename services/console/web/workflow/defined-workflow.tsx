@@ -1,11 +1,11 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.js';
-import type { Job } from '../state/calls.js';
-import { t } from '../texts/texts.js';
-import { definedSteps, type ShownStep } from './shown-steps.js';
-import { StepDetails } from './step-details.js';
-import { StepLimit, Steps } from './steps-view.js';
+import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.ts';
+import type { Job } from '../state/calls.ts';
+import { t } from '../texts/texts.ts';
+import { definedSteps, type ShownStep } from './shown-steps.ts';
+import { StepDetails } from './step-details.tsx';
+import { StepLimit, Steps } from './steps-view.tsx';
 
 /** Shows the steps of a workflow definition, without a run. */
 export function DefinedWorkflow({ job }: { job: Job }): JSX.Element {

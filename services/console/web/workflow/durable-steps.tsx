@@ -5,18 +5,18 @@ import {
   type EntryState,
   type JournalEntry,
   stateOfEntry,
-} from '../../../../shared/workflow/journal.js';
-import { errorText } from '../components/dialog.js';
-import { Icon, type IconName } from '../components/icon.js';
-import { isLive } from '../components/run-table.js';
-import { Block, Time } from '../components/text.js';
-import { formatDuration, shortened } from '../format.js';
-import { prettyJson } from '../payload.js';
-import { num, type Run } from '../state/calls.js';
-import { now } from '../state/time.js';
-import { waitTexts } from '../texts/wait-texts.js';
-import { SendButtons } from './run-messages.js';
-import { readResult, useJournal } from './use-journal.js';
+} from '../../../../shared/workflow/journal.ts';
+import { errorText } from '../components/dialog.tsx';
+import { Icon, type IconName } from '../components/icon.tsx';
+import { isLive } from '../components/run-table.tsx';
+import { Block, Time } from '../components/text.tsx';
+import { formatDuration, shortened } from '../format.ts';
+import { prettyJson } from '../payload.ts';
+import { num, type Run } from '../state/calls.ts';
+import { now } from '../state/time.ts';
+import { waitTexts } from '../texts/wait-texts.ts';
+import { SendButtons } from './run-messages.tsx';
+import { readResult, useJournal } from './use-journal.ts';
 import '../style/waterfall.css';
 
 const stepsPerPage = 100;

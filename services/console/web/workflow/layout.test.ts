@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.js';
-import { boxSize, layOut } from './layout.js';
+import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.ts';
+import { boxSize, layOut } from './layout.ts';
 
 const step = (name: string, ...after: string[]): Step => ({ name, after: after.map((before) => ({ step: before })) });
 

@@ -1,4 +1,4 @@
-import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.js';
+import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.ts';
 
 /** Size of the box of a step, in pixels. */
 export const boxSize = { width: 204, height: 50 };

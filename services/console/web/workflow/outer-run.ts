@@ -1,9 +1,9 @@
 import { useEffect, useState } from 'preact/hooks';
-import { runNamedIn } from '../../../../shared/workflow/step-elsewhere.js';
-import { confirmedActionCount } from '../components/dialog.js';
-import { call } from '../state/call.js';
-import type { Run } from '../state/calls.js';
-import { repairableStates, stateOf } from '../state/run-states.js';
+import { runNamedIn } from '../../../../shared/workflow/step-elsewhere.ts';
+import { confirmedActionCount } from '../components/dialog.tsx';
+import { call } from '../state/call.ts';
+import type { Run } from '../state/calls.ts';
+import { repairableStates, stateOf } from '../state/run-states.ts';
 
 /** Reads a run and those around it, the innermost first. The list ends before a run that cannot be read. */
 export async function readOuterRuns(id: string | undefined): Promise<Run[]> {

@@ -1,9 +1,9 @@
 /** Reads the ends of the logs of a workflow's steps, of their parts, and of the jobs that they are in other groups. */
-import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { onlyStepElsewhere } from '../../../../shared/workflow/step-elsewhere.js';
-import { call } from '../state/call.js';
-import { type LogLine, num, type Run } from '../state/calls.js';
-import { now } from '../state/time.js';
+import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { onlyStepElsewhere } from '../../../../shared/workflow/step-elsewhere.ts';
+import { call } from '../state/call.ts';
+import { type LogLine, num, type Run } from '../state/calls.ts';
+import { now } from '../state/time.ts';
 
 /** Maximum number of runs that are read, and of the lines of each. */
 const [maxRuns, maxLines] = [100, 200];

@@ -1,14 +1,14 @@
 /* Signals and messages to a durable run. */
 import type { JSX } from 'preact';
-import type { JournalEntry } from '../../../../shared/workflow/journal.js';
-import { ask } from '../components/dialog.js';
-import { Block, Time } from '../components/text.js';
-import { call } from '../state/call.js';
-import { num, type Run } from '../state/calls.js';
-import { useWatch } from '../state/live.js';
-import { newId } from '../state/new-id.js';
-import { denialReason } from '../state/session.js';
-import { waitTexts } from '../texts/wait-texts.js';
+import type { JournalEntry } from '../../../../shared/workflow/journal.ts';
+import { ask } from '../components/dialog.tsx';
+import { Block, Time } from '../components/text.tsx';
+import { call } from '../state/call.ts';
+import { num, type Run } from '../state/calls.ts';
+import { useWatch } from '../state/live.ts';
+import { newId } from '../state/new-id.ts';
+import { denialReason } from '../state/session.ts';
+import { waitTexts } from '../texts/wait-texts.ts';
 
 /** A button for each signal or message that a step waits for, or their names and the role that the viewer lacks. */
 export function SendButtons({ run, wait }: { run: Run; wait: JournalEntry }): JSX.Element {

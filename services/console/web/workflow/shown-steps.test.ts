@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import type { Run } from '../state/calls.js';
-import { loadTexts } from '../texts/texts.js';
-import { knownSteps, runningSteps, waitsFor } from './shown-steps.js';
+import type { Run } from '../state/calls.ts';
+import { loadTexts } from '../texts/texts.ts';
+import { knownSteps, runningSteps, waitsFor } from './shown-steps.ts';
 
 beforeAll(() => loadTexts('en'));
 

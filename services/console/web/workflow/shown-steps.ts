@@ -1,13 +1,13 @@
-import type { Edge } from '../../../../shared/grpc/generated/lts/v1/Edge.js';
-import type { Rerun } from '../../../../shared/grpc/generated/lts/v1/Rerun.js';
-import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.js';
-import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.js';
-import { readSteps } from '../../../../shared/workflow/changed-steps.js';
-import { orderSteps } from '../../../../shared/workflow/order-steps.js';
-import { type BegunStep, planSteps } from '../../../../shared/workflow/plan-steps.js';
-import { repairableStates, stateOf, type StateName } from '../state/run-states.js';
-import { num, type Run } from '../state/calls.js';
-import { t } from '../texts/texts.js';
+import type { Edge } from '../../../../shared/grpc/generated/lts/v1/Edge.ts';
+import type { Rerun } from '../../../../shared/grpc/generated/lts/v1/Rerun.ts';
+import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.ts';
+import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.ts';
+import { readSteps } from '../../../../shared/workflow/changed-steps.ts';
+import { orderSteps } from '../../../../shared/workflow/order-steps.ts';
+import { type BegunStep, planSteps } from '../../../../shared/workflow/plan-steps.ts';
+import { repairableStates, stateOf, type StateName } from '../state/run-states.ts';
+import { num, type Run } from '../state/calls.ts';
+import { t } from '../texts/texts.ts';
 
 /** State of a step: that of its run. A step without a run is waiting, skipped, or assumed to have succeeded. */
 export type StepState = StateName | 'SKIPPED' | 'ASSUMED';

@@ -1,18 +1,18 @@
-import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.js';
-import { withItemSteps } from '../../../../shared/workflow/step-items.js';
-import type { StepChoice } from '../actions/workflow-repairs.js';
-import { ask } from '../components/dialog.js';
-import type { Notice } from '../components/notice.js';
-import { runAgain } from '../components/run-actions.js';
-import { isLive } from '../components/run-table.js';
-import { call } from '../state/call.js';
-import type { Request, Run } from '../state/calls.js';
-import { t } from '../texts/texts.js';
-import { findRuns } from '../state/find-all.js';
-import { knownSteps, type KnownSteps } from './shown-steps.js';
-import { stepsOfRetry, remainingSteps } from '../../../../shared/workflow/predict-steps.js';
-import type { PlanRow } from '../../../../shared/rerun/plan.js';
-import { PlanOf, readRetryPlan } from '../plan/plan.js';
+import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.ts';
+import { withItemSteps } from '../../../../shared/workflow/step-items.ts';
+import type { StepChoice } from '../actions/workflow-repairs.ts';
+import { ask } from '../components/dialog.tsx';
+import type { Notice } from '../components/notice.tsx';
+import { runAgain } from '../components/run-actions.tsx';
+import { isLive } from '../components/run-table.tsx';
+import { call } from '../state/call.ts';
+import type { Request, Run } from '../state/calls.ts';
+import { t } from '../texts/texts.ts';
+import { findRuns } from '../state/find-all.ts';
+import { knownSteps, type KnownSteps } from './shown-steps.ts';
+import { stepsOfRetry, remainingSteps } from '../../../../shared/workflow/predict-steps.ts';
+import type { PlanRow } from '../../../../shared/rerun/plan.ts';
+import { PlanOf, readRetryPlan } from '../plan/plan.tsx';
 
 /** Actions on a step: the RetryJobs field for an ended run, and the ChangeWorkflow value for a live one. */
 const choices = {

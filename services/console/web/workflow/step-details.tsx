@@ -1,14 +1,14 @@
 import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';
-import { formatType } from '../format.js';
-import { Dialog } from '../components/dialog.js';
-import { Fact } from '../components/fact.js';
-import { JobDetails } from '../components/job-details.js';
-import { About } from '../components/names.js';
-import type { Job } from '../state/calls.js';
-import { t } from '../texts/texts.js';
-import { type ShownStep, waitsFor } from './shown-steps.js';
-import { waitTitle } from './waits.js';
+import { formatType } from '../format.ts';
+import { Dialog } from '../components/dialog.tsx';
+import { Fact } from '../components/fact.tsx';
+import { JobDetails } from '../components/job-details.tsx';
+import { About } from '../components/names.tsx';
+import type { Job } from '../state/calls.ts';
+import { t } from '../texts/texts.ts';
+import { type ShownStep, waitsFor } from './shown-steps.ts';
+import { waitTitle } from './waits.tsx';
 
 /** Dialog with the job of a step that has no run yet. */
 export function StepDetails(props: { shown: ShownStep; group: string; close: () => void }): JSX.Element {

@@ -1,14 +1,14 @@
 import type { JSX } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { errorText } from '../components/dialog.js';
-import { Line } from '../components/log.js';
-import { isLive } from '../components/run-table.js';
-import { route, setQuery } from '../state/address.js';
-import type { Run } from '../state/calls.js';
-import { connection } from '../state/live.js';
-import { t } from '../texts/texts.js';
-import { type StepLine, StepLogReader } from './read-step-logs.js';
-import type { ShownStep } from './shown-steps.js';
+import { errorText } from '../components/dialog.tsx';
+import { Line } from '../components/log.tsx';
+import { isLive } from '../components/run-table.tsx';
+import { route, setQuery } from '../state/address.ts';
+import type { Run } from '../state/calls.ts';
+import { connection } from '../state/live.ts';
+import { t } from '../texts/texts.ts';
+import { type StepLine, StepLogReader } from './read-step-logs.ts';
+import type { ShownStep } from './shown-steps.ts';
 
 const pauseMs = 3_000;
 /** Maximum number of lines on the page, the newest ones. */

@@ -1,13 +1,13 @@
 import type { JSX } from 'preact';
-import { formatDuration, formatFullTime } from '../format.js';
-import { Icon } from '../components/icon.js';
-import { lookOf, stateOf } from '../components/state.js';
-import { Time } from '../components/text.js';
-import { runAddress } from '../state/address.js';
-import { num, type Run } from '../state/calls.js';
-import { now } from '../state/time.js';
-import { t } from '../texts/texts.js';
-import { type ShownStep, startOf } from './shown-steps.js';
+import { formatDuration, formatFullTime } from '../format.ts';
+import { Icon } from '../components/icon.tsx';
+import { lookOf, stateOf } from '../components/state.tsx';
+import { Time } from '../components/text.tsx';
+import { runAddress } from '../state/address.ts';
+import { num, type Run } from '../state/calls.ts';
+import { now } from '../state/time.ts';
+import { t } from '../texts/texts.ts';
+import { type ShownStep, startOf } from './shown-steps.ts';
 
 const maxShownSteps = 150;
 

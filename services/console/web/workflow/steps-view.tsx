@@ -1,16 +1,16 @@
 import type { JSX, RefObject } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import type { Edge } from '../../../../shared/grpc/generated/lts/v1/Edge.js';
-import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.js';
-import { escapeInvisible, formatType, shortened } from '../format.js';
-import { badStates, Mark, StateMark, type StateName } from '../components/state.js';
-import { Elapsed } from '../components/text.js';
-import { runAddress } from '../state/address.js';
-import { num } from '../state/calls.js';
-import { t } from '../texts/texts.js';
-import { boxSize, layOut, type Line } from './layout.js';
-import { edgeLabel, type ShownStep, startOf, type StepState, waitsFor } from './shown-steps.js';
-import { decisionText } from './waits.js';
+import type { Edge } from '../../../../shared/grpc/generated/lts/v1/Edge.ts';
+import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.ts';
+import { escapeInvisible, formatType, shortened } from '../format.ts';
+import { badStates, Mark, StateMark, type StateName } from '../components/state.tsx';
+import { Elapsed } from '../components/text.tsx';
+import { runAddress } from '../state/address.ts';
+import { num } from '../state/calls.ts';
+import { t } from '../texts/texts.ts';
+import { boxSize, layOut, type Line } from './layout.ts';
+import { edgeLabel, type ShownStep, startOf, type StepState, waitsFor } from './shown-steps.ts';
+import { decisionText } from './waits.tsx';
 import '../style/workflows.css';
 
 /** Maximum size of a drawing. Larger workflows are shown as a list, because so many edges are unreadable. */

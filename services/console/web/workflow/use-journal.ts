@@ -1,8 +1,8 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { jsonOfEntry, type JournalEntry, readJournal } from '../../../../shared/workflow/journal.js';
-import { type JournalChunk, recordsOf, wholeJournal } from '../../../../shared/workflow/journal-chunks.js';
-import { errorText } from '../components/dialog.js';
-import { call } from '../state/call.js';
+import { jsonOfEntry, type JournalEntry, readJournal } from '../../../../shared/workflow/journal.ts';
+import { type JournalChunk, recordsOf, wholeJournal } from '../../../../shared/workflow/journal-chunks.ts';
+import { errorText } from '../components/dialog.tsx';
+import { call } from '../state/call.ts';
 
 /** Returns the entries of the journal in a checkpoint. Each chunk is read once, without its long results. */
 export function useJournal(id: string, checkpoint: string): { entries: JournalEntry[]; failure?: string } {

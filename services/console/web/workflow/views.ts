@@ -1,3 +1,3 @@
 /** The workflow components, which components/on-demand.tsx loads when a page first needs one. */
-export { DefinedWorkflow } from './defined-workflow.js';
-export { RunSteps } from './run-steps.js';
+export { DefinedWorkflow } from './defined-workflow.tsx';
+export { RunSteps } from './run-steps.tsx';

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { expect, it } from 'vitest';
-import { readAddress } from './address.js';
+import { readAddress } from './address.ts';
 
 it.each([
   ['postgres://shop:s3cret@db/shop?sslmode=verify-full', 'postgres', 'db:5432/shop'],

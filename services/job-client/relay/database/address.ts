@@ -1,11 +1,11 @@
 import { isIP } from 'node:net';
 import { resolve } from 'node:path';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
 import {
   InvalidAddress,
   type PostgresAddress,
   readAddress as readPostgres,
-} from '../../../../shared/postgres/address.js';
+} from '../../../../shared/postgres/address.ts';
 
 export type Dialect = 'postgres' | 'mysql' | 'sqlite';
 

@@ -1,4 +1,4 @@
-import type { Dialect } from './address.js';
+import type { Dialect } from './address.ts';
 
 export const connectTimeoutMs = 10_000;
 

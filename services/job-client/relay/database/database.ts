@@ -1,10 +1,10 @@
-import { readSecretLine } from '../../../../shared/config/secret-line.js';
-import { LtsError, messageOf } from '../../../../shared/errors/lts-error.js';
-import { type Clock, systemClock } from '../../../../shared/time/clock.js';
-import { withDeadline } from '../../../../shared/time/deadline.js';
-import { type DatabaseAddress, type Dialect, readAddress } from './address.js';
-import { type Connection, connectTimeoutMs, type Result } from './connection.js';
-import { connect, isLocked } from './drivers.js';
+import { readSecretLine } from '../../../../shared/config/secret-line.ts';
+import { LtsError, messageOf } from '../../../../shared/errors/lts-error.ts';
+import { type Clock, systemClock } from '../../../../shared/time/clock.ts';
+import { withDeadline } from '../../../../shared/time/deadline.ts';
+import { type DatabaseAddress, type Dialect, readAddress } from './address.ts';
+import { type Connection, connectTimeoutMs, type Result } from './connection.ts';
+import { connect, isLocked } from './drivers.ts';
 
 const statementTimeoutMs = 30_000;
 const lockRetryMs = 10;

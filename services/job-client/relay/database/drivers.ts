@@ -1,9 +1,9 @@
 /** Connects to each kind of database with its usual driver. A driver is loaded when it is first needed. */
 import { readFileSync } from 'node:fs';
 import type { Connection as MysqlConnection } from 'mysql2/promise';
-import type { DatabaseAddress } from './address.js';
-import { type Connection, connectTimeoutMs } from './connection.js';
-import { openSqlite } from './sqlite-connection.js';
+import type { DatabaseAddress } from './address.ts';
+import { type Connection, connectTimeoutMs } from './connection.ts';
+import { openSqlite } from './sqlite-connection.ts';
 
 /** @param password replaces that of the URL */
 export async function connect(address: DatabaseAddress, password: string | undefined): Promise<Connection> {
@@ -11,7 +11,7 @@ export async function connect(address: DatabaseAddress, password: string | undef
   if (address.dialect === 'postgres') {
     const parameters = new Map(address.server.parameters);
     if (password !== undefined) parameters.set('password', password);
-    return (await import('./postgres-connection.js')).connectPostgres({ ...address.server, parameters });
+    return (await import('./postgres-connection.ts')).connectPostgres({ ...address.server, parameters });
   }
   const url = new URL(address.url);
   if (password !== undefined) url.password = encodeURIComponent(password);

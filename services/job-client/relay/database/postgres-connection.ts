@@ -1,10 +1,10 @@
 import pg from 'pg';
-import { messageOf } from '../../../../shared/errors/lts-error.js';
-import { driverAddress, type PostgresAddress, type PostgresHost } from '../../../../shared/postgres/address.js';
-import { withOfferedTls } from '../../../../shared/postgres/offered-tls.js';
-import { waitForOtherHosts } from '../../../../shared/postgres/other-hosts.js';
-import { systemClock } from '../../../../shared/time/clock.js';
-import { type Connection, connectTimeoutMs } from './connection.js';
+import { messageOf } from '../../../../shared/errors/lts-error.ts';
+import { driverAddress, type PostgresAddress, type PostgresHost } from '../../../../shared/postgres/address.ts';
+import { withOfferedTls } from '../../../../shared/postgres/offered-tls.ts';
+import { waitForOtherHosts } from '../../../../shared/postgres/other-hosts.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
+import { type Connection, connectTimeoutMs } from './connection.ts';
 
 /** The timeline of a server, which each promotion raises. Empty if the server accepts no writes. */
 const timelineSql = `SELECT CASE WHEN pg_is_in_recovery() OR current_setting('transaction_read_only') = 'on' THEN ''

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { expect, it, onTestFinished } from 'vitest';
-import { readAddress } from './address.js';
-import type { Connection } from './connection.js';
-import { connect, isLocked } from './drivers.js';
+import { readAddress } from './address.ts';
+import type { Connection } from './connection.ts';
+import { connect, isLocked } from './drivers.ts';
 
 /** Opens a file as an application with another copy of SQLite does, and as the relay does. */
 async function openTwice(): Promise<{ file: string; application: DatabaseSync; relay: Connection }> {

@@ -3,7 +3,8 @@
  * can have its own copy of SQLite. Two copies in one process do not see each other's locks, and damage the file.
  */
 import { fork } from 'node:child_process';
-import type { Connection, Result } from './connection.js';
+import { entryUrl } from '../../../../shared/entry-url.ts';
+import type { Connection, Result } from './connection.ts';
 
 export interface SqliteRequest {
   sql: string;
@@ -16,7 +17,7 @@ const endedText = 'the process that has the file open has ended';
 
 /** The file is opened by each statement, which fails if that is not possible. */
 export function openSqlite(file: string): Connection {
-  const child = fork(new URL('sqlite-process.js', import.meta.url), [file], {
+  const child = fork(entryUrl(new URL('sqlite-process.js', import.meta.url)), [file], {
     // The options of the application's command, such as its debugger, are not for this process.
     execArgv: [],
     serialization: 'advanced',

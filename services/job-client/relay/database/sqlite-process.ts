@@ -1,7 +1,7 @@
 /* The child process of sqlite-connection.ts. It answers each statement, and ends when its parent disconnects or dies. */
 import Sqlite from 'better-sqlite3';
-import { messageOf } from '../../../../shared/errors/lts-error.js';
-import type { SqliteReply, SqliteRequest } from './sqlite-connection.js';
+import { messageOf } from '../../../../shared/errors/lts-error.ts';
+import type { SqliteReply, SqliteRequest } from './sqlite-connection.ts';
 
 /** Opens the file anew, because a restore may have replaced it, and an open connection would keep the log of the old one. */
 function answer({ sql, values }: SqliteRequest): SqliteReply {

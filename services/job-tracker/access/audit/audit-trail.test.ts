@@ -1,14 +1,14 @@
 import { Metadata } from '@grpc/grpc-js';
 import { beforeEach, expect, it } from 'vitest';
-import { recordCaller } from '../../../../shared/access/caller.js';
-import { passCaller } from '../../../../shared/access/passed-caller.js';
-import { Rights } from '../../../../shared/access/rights.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import { silentLogger } from '../../../../shared/log/logger.js';
-import { VirtualClock } from '../../../../test/kit/virtual-clock.js';
-import type { AuditRow } from '../../store/audit-store.js';
-import { AuditTrail } from './audit-trail.js';
+import { recordCaller } from '../../../../shared/access/caller.ts';
+import { passCaller } from '../../../../shared/access/passed-caller.ts';
+import { Rights } from '../../../../shared/access/rights.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { encodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { silentLogger } from '../../../../shared/log/logger.ts';
+import { VirtualClock } from '../../../../test/kit/virtual-clock.ts';
+import type { AuditRow } from '../../store/audit-store.ts';
+import { AuditTrail } from './audit-trail.ts';
 
 type Row = Omit<AuditRow, 'seq'>;
 

@@ -1,29 +1,29 @@
-import { auditValue, maxAuditValueCharacters } from '../../../../shared/access/audit-value.js';
-import type { SubmittedSchedule } from '../../../../shared/access/schedule-submits.js';
+import { auditValue, maxAuditValueCharacters } from '../../../../shared/access/audit-value.ts';
+import type { SubmittedSchedule } from '../../../../shared/access/schedule-submits.ts';
 import {
   blankRecord,
   CallCounts,
   type CallRecord,
   withOutcome,
   recordOf,
-} from '../../../../shared/access/call-records.js';
-import { callerOf } from '../../../../shared/access/caller.js';
-import { originOf, requesterOf } from '../../../../shared/access/passed-caller.js';
-import type { Message } from '../../../../shared/access/rpc-row.js';
-import { rpcAt } from '../../../../shared/access/rpc-table.js';
-import type { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { CallEnd, IncomingCall } from '../../../../shared/grpc/handlers.js';
-import { readGivenFields } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { Logger } from '../../../../shared/log/logger.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { AuditRow, WithAudit } from '../../store/audit-store.js';
-import type { OwnedGroups } from '../../core/queue/owned-groups.js';
-import { toKeyLimits, toLimits } from '../../core/reads/limit-views.js';
-import type { WithStatus } from '../../store/status-store.js';
-import type { UserStore } from '../../store/user-store.js';
-import type { RecordedChange } from '../../features/definitions/applied.js';
-import type { CatalogRequests } from '../../features/definitions/catalog-requests.js';
-import { unchangedCalls } from './unchanged-calls.js';
+} from '../../../../shared/access/call-records.ts';
+import { callerOf } from '../../../../shared/access/caller.ts';
+import { originOf, requesterOf } from '../../../../shared/access/passed-caller.ts';
+import type { Message } from '../../../../shared/access/rpc-row.ts';
+import { rpcAt } from '../../../../shared/access/rpc-table.ts';
+import type { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { CallEnd, IncomingCall } from '../../../../shared/grpc/handlers.ts';
+import { readGivenFields } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { Logger } from '../../../../shared/log/logger.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { AuditRow, WithAudit } from '../../store/audit-store.ts';
+import type { OwnedGroups } from '../../core/queue/owned-groups.ts';
+import { toKeyLimits, toLimits } from '../../core/reads/limit-views.ts';
+import type { WithStatus } from '../../store/status-store.ts';
+import type { UserStore } from '../../store/user-store.ts';
+import type { RecordedChange } from '../../features/definitions/applied.ts';
+import type { CatalogRequests } from '../../features/definitions/catalog-requests.ts';
+import { unchangedCalls } from './unchanged-calls.ts';
 
 /** The reads that fetch a user's state before a change. */
 export type FormerUsers = Pick<UserStore, 'findUser' | 'listSessions'>;

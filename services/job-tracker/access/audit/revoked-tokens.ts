@@ -1,9 +1,9 @@
-import type { Revocation, Revocations } from '../../../../shared/access/tokens/revocations.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { Logger } from '../../../../shared/log/logger.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { WithAudit } from '../../store/audit-store.js';
-import type { UserStore } from '../../store/user-store.js';
+import type { Revocation, Revocations } from '../../../../shared/access/tokens/revocations.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { Logger } from '../../../../shared/log/logger.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { WithAudit } from '../../store/audit-store.ts';
+import type { UserStore } from '../../store/user-store.ts';
 
 /** Maximum number of revocations. All servers keep them in memory. */
 const maxRevocations = 10_000;

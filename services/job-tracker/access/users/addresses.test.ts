@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { hostOf, networkOf } from './addresses.js';
+import { hostOf, networkOf } from './addresses.ts';
 
 it.each([
   ['10.0.0.1:54321', '10.0.0.1', '10.0.0.1'],

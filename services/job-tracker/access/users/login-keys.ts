@@ -1,10 +1,10 @@
 import type { JWK } from 'jose';
-import { loginIssuer } from '../../../../shared/access/tokens/claims.js';
-import type { TokenContent } from '../../../../shared/access/tokens/signing.js';
-import type { TokenChecks } from '../../../../shared/access/tokens/token-checks.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { Logger } from '../../../../shared/log/logger.js';
-import type { UserStore } from '../../store/user-store.js';
+import { loginIssuer } from '../../../../shared/access/tokens/claims.ts';
+import type { TokenContent } from '../../../../shared/access/tokens/signing.ts';
+import type { TokenChecks } from '../../../../shared/access/tokens/token-checks.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { Logger } from '../../../../shared/log/logger.ts';
+import type { UserStore } from '../../store/user-store.ts';
 
 /**
  * The key that signs the tokens of users who log in. It is in the store, so that all trackers have the same one, and it
@@ -62,12 +62,12 @@ export class LoginKeys {
     await this.refresh();
     if (this.#secret === undefined)
       throw new LtsError('STORE_FAILED', 'the store does not give the key that signs tokens; try again');
-    const { makeToken } = await import('../../../../shared/access/tokens/signing.js');
+    const { makeToken } = await import('../../../../shared/access/tokens/signing.ts');
     return makeToken(this.#secret, { ...content, issuer: loginIssuer });
   }
 
   async #make(): Promise<string> {
-    const { makeSigningKeys } = await import('../../../../shared/access/tokens/signing.js');
+    const { makeSigningKeys } = await import('../../../../shared/access/tokens/signing.ts');
     return this.#store.keepKey(JSON.stringify((await makeSigningKeys()).secret));
   }
 }

@@ -1,11 +1,11 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { LogThrottle } from '../../../../shared/log/log-throttle.js';
-import type { Logger } from '../../../../shared/log/logger.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { UserRow, UserStore } from '../../store/user-store.js';
-import { networkOf } from './addresses.js';
-import { Passwords } from './passwords.js';
-import { TryLimit } from './try-limit.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { LogThrottle } from '../../../../shared/log/log-throttle.ts';
+import type { Logger } from '../../../../shared/log/logger.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { UserRow, UserStore } from '../../store/user-store.ts';
+import { networkOf } from './addresses.ts';
+import { Passwords } from './passwords.ts';
+import { TryLimit } from './try-limit.ts';
 
 /** Maximum number of wrong tries a minute, for one name and from one address. */
 const maxWrongTries = 5;

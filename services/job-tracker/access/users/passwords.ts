@@ -1,5 +1,5 @@
 import { randomBytes, scrypt, type ScryptOptions, timingSafeEqual } from 'node:crypto';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
 
 /** Default cost of scrypt: 128 MiB and about half a second for each password. */
 const defaultCost = 2 ** 17;

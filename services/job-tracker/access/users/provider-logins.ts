@@ -1,12 +1,12 @@
 import { createHash, randomBytes } from 'node:crypto';
-import type { TokenChecks } from '../../../../shared/access/tokens/token-checks.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { LogThrottle } from '../../../../shared/log/log-throttle.js';
-import type { Logger } from '../../../../shared/log/logger.js';
-import type { UserRow } from '../../store/user-store.js';
-import { networkOf } from './addresses.js';
-import type { LoginOrigin, OpenSession, SessionDeps, Sessions } from './sessions.js';
-import { TryLimit } from './try-limit.js';
+import type { TokenChecks } from '../../../../shared/access/tokens/token-checks.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { LogThrottle } from '../../../../shared/log/log-throttle.ts';
+import type { Logger } from '../../../../shared/log/logger.ts';
+import type { UserRow } from '../../store/user-store.ts';
+import { networkOf } from './addresses.ts';
+import type { LoginOrigin, OpenSession, SessionDeps, Sessions } from './sessions.ts';
+import { TryLimit } from './try-limit.ts';
 
 /** Maximum logins per name and minute, since each leaves a session that all servers may have to know. */
 const maxLogins = 30;

@@ -1,12 +1,12 @@
 import { randomBytes } from 'node:crypto';
-import type { Requester } from '../../../../shared/access/passed-caller.js';
-import { providerIn } from '../../../../shared/access/tokens/provider-claims.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { SessionRow, UserRow, UserStore } from '../../store/user-store.js';
-import { hostOf } from './addresses.js';
-import type { LoginKeys } from './login-keys.js';
-import type { PasswordCheck } from './password-check.js';
+import type { Requester } from '../../../../shared/access/passed-caller.ts';
+import { providerIn } from '../../../../shared/access/tokens/provider-claims.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { SessionRow, UserRow, UserStore } from '../../store/user-store.ts';
+import { hostOf } from './addresses.ts';
+import type { LoginKeys } from './login-keys.ts';
+import type { PasswordCheck } from './password-check.ts';
 
 const hourMs = 3_600_000;
 /** Time without use after which a session ends: each of its tokens is valid for so long. */

@@ -1,5 +1,5 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { Clock } from '../../../../shared/time/clock.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
 
 const timeoutMs = 60_000;
 /** Maximum number of keys in memory. */

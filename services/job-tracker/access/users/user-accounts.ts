@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto';
-import type { Requester } from '../../../../shared/access/passed-caller.js';
-import { isGrant } from '../../../../shared/access/rights.js';
-import { roles as allRoles } from '../../../../shared/access/roles.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { UserRow, UserStore } from '../../store/user-store.js';
-import { checkPassword } from './passwords.js';
-import type { SessionDeps } from './sessions.js';
+import type { Requester } from '../../../../shared/access/passed-caller.ts';
+import { isGrant } from '../../../../shared/access/rights.ts';
+import { roles as allRoles } from '../../../../shared/access/roles.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { UserRow, UserStore } from '../../store/user-store.ts';
+import { checkPassword } from './passwords.ts';
+import type { SessionDeps } from './sessions.ts';
 
 const maxUsers = 1_000;
 /** Maximum length of the roles. They are in the token, which each call carries. */

@@ -1,8 +1,8 @@
-import { LoginKeys } from './login-keys.js';
-import { PasswordCheck } from './password-check.js';
-import { UserAccounts } from './user-accounts.js';
-import { type ProviderLoginDeps, ProviderLogins } from './provider-logins.js';
-import { type SessionDeps, Sessions } from './sessions.js';
+import { LoginKeys } from './login-keys.ts';
+import { PasswordCheck } from './password-check.ts';
+import { UserAccounts } from './user-accounts.ts';
+import { type ProviderLoginDeps, ProviderLogins } from './provider-logins.ts';
+import { type SessionDeps, Sessions } from './sessions.ts';
 
 /** The components of the login. */
 export interface Users {

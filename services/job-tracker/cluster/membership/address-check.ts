@@ -1,5 +1,5 @@
-import type { Logger } from '../../../../shared/log/logger.js';
-import { asFault, type TrackerBoard, type TrackerRow } from './tracker-board.js';
+import type { Logger } from '../../../../shared/log/logger.ts';
+import { asFault, type TrackerBoard, type TrackerRow } from './tracker-board.ts';
 
 export interface AddressCheckDeps {
   incarnation: string;

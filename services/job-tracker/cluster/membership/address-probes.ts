@@ -1,5 +1,5 @@
-import type { ProbeAddress } from './probe-address.js';
-import { asFault, type TrackerBoard } from './tracker-board.js';
+import type { ProbeAddress } from './probe-address.ts';
+import { asFault, type TrackerBoard } from './tracker-board.ts';
 
 export interface AddressProbeDeps {
   incarnation: string;

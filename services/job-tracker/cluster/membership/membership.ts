@@ -1,14 +1,14 @@
-import type { Registry } from '../../../../shared/registry/registry.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { UnreachedState } from '../lead.js';
-import type { QueueStore } from '../../store/queue-store.js';
-import { AddressCheck } from './address-check.js';
-import { AddressProbes } from './address-probes.js';
-import type { ProbeAddress } from './probe-address.js';
-import { StoreProof, type StoreProofDeps } from './store-proof.js';
-import { StoreWitness } from './store-witness.js';
-import { asFault, TrackerBoard, type TrackerRow } from './tracker-board.js';
-import { Witnesses } from './witnesses.js';
+import type { Registry } from '../../../../shared/registry/registry.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { UnreachedState } from '../lead.ts';
+import type { QueueStore } from '../../store/queue-store.ts';
+import { AddressCheck } from './address-check.ts';
+import { AddressProbes } from './address-probes.ts';
+import type { ProbeAddress } from './probe-address.ts';
+import { StoreProof, type StoreProofDeps } from './store-proof.ts';
+import { StoreWitness } from './store-witness.ts';
+import { asFault, TrackerBoard, type TrackerRow } from './tracker-board.ts';
+import { Witnesses } from './witnesses.ts';
 
 export interface MembershipPorts extends Pick<StoreProofDeps, 'incarnation' | 'onFailed' | 'log'> {
   config: { sessionTimeout: number };

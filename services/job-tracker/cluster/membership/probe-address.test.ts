@@ -3,7 +3,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import { Server, ServerCredentials } from '@grpc/grpc-js';
 import { expect, it, onTestFinished } from 'vitest';
-import { probeAddress } from './probe-address.js';
+import { probeAddress } from './probe-address.ts';
 
 async function addressOf(server: ReturnType<typeof createServer>): Promise<string> {
   onTestFinished(() => void server.close());

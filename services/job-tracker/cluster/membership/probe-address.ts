@@ -1,7 +1,7 @@
 import { connect, createSecureContext } from 'node:tls';
 import { isIP } from 'node:net';
-import { parseAddress } from '../../../../shared/config/address.js';
-import { systemClock } from '../../../../shared/time/clock.js';
+import { parseAddress } from '../../../../shared/config/address.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
 
 /** Resolves with the empty text if a server answers at host:port, and otherwise with the fault. Never rejects. */
 export type ProbeAddress = (address: string) => Promise<string>;

@@ -1,9 +1,9 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { Logger } from '../../../../shared/log/logger.js';
-import type { Member, Registry } from '../../../../shared/registry/registry.js';
-import type { QueueStore } from '../../store/queue-store.js';
-import type { TrackerBoard } from './tracker-board.js';
-import { answersEntry, answersIn, answerTo, type Witnesses } from './witnesses.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { Logger } from '../../../../shared/log/logger.ts';
+import type { Member, Registry } from '../../../../shared/registry/registry.ts';
+import type { QueueStore } from '../../store/queue-store.ts';
+import type { TrackerBoard } from './tracker-board.ts';
+import { answersEntry, answersIn, answerTo, type Witnesses } from './witnesses.ts';
 
 export interface StoreProofDeps {
   incarnation: string;

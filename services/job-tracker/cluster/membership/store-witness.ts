@@ -1,9 +1,9 @@
-import type { DocumentValue, Registry } from '../../../../shared/registry/registry.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import { storeDocument } from '../store-identity.js';
-import type { CatalogStore } from '../../store/catalog/catalog-store.js';
-import type { TrackerBoard } from './tracker-board.js';
-import { answersEntry, answersIn, answerTo, type Witnesses } from './witnesses.js';
+import type { DocumentValue, Registry } from '../../../../shared/registry/registry.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import { storeDocument } from '../store-identity.ts';
+import type { CatalogStore } from '../../store/catalog/catalog-store.ts';
+import type { TrackerBoard } from './tracker-board.ts';
+import { answersEntry, answersIn, answerTo, type Witnesses } from './witnesses.ts';
 
 export interface StoreWitnessDeps {
   incarnation: string;

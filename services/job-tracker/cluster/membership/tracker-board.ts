@@ -1,14 +1,14 @@
 import { z } from 'zod';
-import { parseDocument } from '../../../../shared/registry/document-json.js';
+import { parseDocument } from '../../../../shared/registry/document-json.ts';
 import {
   type DocumentValue,
   isGood,
   type Member,
   type Registry,
   type RegistryDocument,
-} from '../../../../shared/registry/registry.js';
-import { newestPerNode } from '../assign.js';
-import { unreachedStates } from '../lead.js';
+} from '../../../../shared/registry/registry.ts';
+import { newestPerNode } from '../assign.ts';
+import { unreachedStates } from '../lead.ts';
 
 /** Maximum length of a fault in a row. */
 const maxFaultLength = 500;

@@ -1,7 +1,7 @@
-import type { DocumentValue, Member, Registry } from '../../../../shared/registry/registry.js';
-import type { CatalogRow } from '../../store/catalog/catalog-store.js';
-import type { TrackerBoard } from './tracker-board.js';
-import { adoptionDocument } from '../store-identity.js';
+import type { DocumentValue, Member, Registry } from '../../../../shared/registry/registry.ts';
+import type { CatalogRow } from '../../store/catalog/catalog-store.ts';
+import type { TrackerBoard } from './tracker-board.ts';
+import { adoptionDocument } from '../store-identity.ts';
 
 /** The place of the answers in the catalog. */
 export const answersEntry = { kind: 'store-proof', name: 'answers' } as const;

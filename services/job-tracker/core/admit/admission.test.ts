@@ -1,17 +1,17 @@
 import { describe, expect, it } from 'vitest';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import { newId } from '../../../../shared/ids.js';
-import { followCommits } from '../../../../test/kit/follow-commits.js';
-import { VirtualClock } from '../../../../test/kit/virtual-clock.js';
-import type { Dispatcher } from '../dispatch/dispatcher.js';
-import type { Ownership } from '../ownership/ownership.js';
-import { Backlog } from '../queue/backlog.js';
-import type { CommitPipeline } from '../queue/commit-pipeline.js';
-import { OwnedGroups } from '../queue/owned-groups.js';
-import { Admission } from './admission.js';
-import { checkIdTime } from './check-id.js';
-import type { DiskGuard } from '../queue/disk-guard.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { encodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { newId } from '../../../../shared/ids.ts';
+import { followCommits } from '../../../../test/kit/follow-commits.ts';
+import { VirtualClock } from '../../../../test/kit/virtual-clock.ts';
+import type { Dispatcher } from '../dispatch/dispatcher.ts';
+import type { Ownership } from '../ownership/ownership.ts';
+import { Backlog } from '../queue/backlog.ts';
+import type { CommitPipeline } from '../queue/commit-pipeline.ts';
+import { OwnedGroups } from '../queue/owned-groups.ts';
+import { Admission } from './admission.ts';
+import { checkIdTime } from './check-id.ts';
+import type { DiskGuard } from '../queue/disk-guard.ts';
 
 /** Opens an admission before a pipeline of this depth and size, which group "flood" has filled. */
 function open(pipeline: { depth: number; bytes: number }): {

@@ -1,17 +1,17 @@
-import { invalidField, LtsError, toLtsError } from '../../../../shared/errors/lts-error.js';
-import type { SubmitResult } from '../../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { readJob } from '../../../../shared/job/read-job.js';
-import { Histogram } from '../../../../shared/metrics/histogram.js';
-import type { DiskGuard } from '../queue/disk-guard.js';
-import { isTooOld } from '../queue/old-id.js';
-import { firstSubmitTime } from '../queue/proxies.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import { AdmitWriter, type AdmitWriterDeps } from './admit-writer.js';
-import { refusal, type Reply } from './answers.js';
-import type { HeldAdmits } from './held-admits.js';
-import { JobAdmission, type JobAdmissionDeps, type NewRerun } from './job-admission.js';
-import { PartAdmission, type PartAdmissionDeps } from './parts/part-admission.js';
-import { KnownResults } from '../history/known-result.js';
+import { invalidField, LtsError, toLtsError } from '../../../../shared/errors/lts-error.ts';
+import type { SubmitResult } from '../../../../shared/grpc/generated/lts/v1/SubmitResult.ts';
+import { readJob } from '../../../../shared/job/read-job.ts';
+import { Histogram } from '../../../../shared/metrics/histogram.ts';
+import type { DiskGuard } from '../queue/disk-guard.ts';
+import { isTooOld } from '../queue/old-id.ts';
+import { firstSubmitTime } from '../queue/proxies.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import { AdmitWriter, type AdmitWriterDeps } from './admit-writer.ts';
+import { refusal, type Reply } from './answers.ts';
+import type { HeldAdmits } from './held-admits.ts';
+import { JobAdmission, type JobAdmissionDeps, type NewRerun } from './job-admission.ts';
+import { PartAdmission, type PartAdmissionDeps } from './parts/part-admission.ts';
+import { KnownResults } from '../history/known-result.ts';
 import {
   type CheckedSubmission,
   type KeptBy,
@@ -19,7 +19,7 @@ import {
   type Submission,
   type SubmissionCheckDeps,
   SubmissionChecks,
-} from './submission.js';
+} from './submission.ts';
 
 /** Maximum number and size of the transitions that may wait for a commit before callers are asked to back off. */
 const maxPipelineDepth = 50_000;

@@ -1,18 +1,18 @@
-import { type LtsError, toLtsError } from '../../../../shared/errors/lts-error.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { RunParts } from '../complete/run-parts.js';
-import type { Dispatcher } from '../dispatch/dispatcher.js';
-import type { Reservation } from '../dispatch/reservation.js';
-import type { Ownership } from '../ownership/ownership.js';
-import type { CommitPipeline, Settle } from '../queue/commit-pipeline.js';
-import type { Bundle } from '../queue/fair-queue.js';
-import type { FollowCommits } from '../queue/follow-commits.js';
-import type { GroupQueue, OwnedGroups } from '../queue/owned-groups.js';
-import type { WithStatus } from '../../store/status-store.js';
-import type { Admit } from '../../store/transitions.js';
-import { refusal, type Reply, toResult } from './answers.js';
-import { enterCommitted } from './parts/batch-index.js';
-import { HeldAdmits } from './held-admits.js';
+import { type LtsError, toLtsError } from '../../../../shared/errors/lts-error.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { RunParts } from '../complete/run-parts.ts';
+import type { Dispatcher } from '../dispatch/dispatcher.ts';
+import type { Reservation } from '../dispatch/reservation.ts';
+import type { Ownership } from '../ownership/ownership.ts';
+import type { CommitPipeline, Settle } from '../queue/commit-pipeline.ts';
+import type { Bundle } from '../queue/fair-queue.ts';
+import type { FollowCommits } from '../queue/follow-commits.ts';
+import type { GroupQueue, OwnedGroups } from '../queue/owned-groups.ts';
+import type { WithStatus } from '../../store/status-store.ts';
+import type { Admit } from '../../store/transitions.ts';
+import { refusal, type Reply, toResult } from './answers.ts';
+import { enterCommitted } from './parts/batch-index.ts';
+import { HeldAdmits } from './held-admits.ts';
 
 export interface AdmitWriterDeps {
   groups: OwnedGroups;

@@ -1,11 +1,11 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { RefusedWork } from '../history/refused-work.js';
-import type { SubmitResult } from '../../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { rejectedResult } from '../../../../shared/grpc/submit-refusal.js';
-import { CommitFailed } from '../../store/commit-failed.js';
-import type { EnrollOutcome } from '../../store/schedule-store.js';
-import type { AdmitOutcome } from '../../store/transitions.js';
-import { forgottenId } from './check-id.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { RefusedWork } from '../history/refused-work.ts';
+import type { SubmitResult } from '../../../../shared/grpc/generated/lts/v1/SubmitResult.ts';
+import { rejectedResult } from '../../../../shared/grpc/submit-refusal.ts';
+import { CommitFailed } from '../../store/commit-failed.ts';
+import type { EnrollOutcome } from '../../store/schedule-store.ts';
+import type { AdmitOutcome } from '../../store/transitions.ts';
+import { forgottenId } from './check-id.ts';
 
 /** Sends the answer for one job of a batch. It is called exactly once. */
 export type Reply = (result: SubmitResult) => void;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { newId } from '../../../../shared/ids.js';
-import { checkIdTime } from './check-id.js';
+import { newId } from '../../../../shared/ids.ts';
+import { checkIdTime } from './check-id.ts';
 
 const day = 86_400_000;
 

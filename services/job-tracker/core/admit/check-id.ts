@@ -1,7 +1,7 @@
-import { invalidField, type LtsError } from '../../../../shared/errors/lts-error.js';
-import { timeOfId } from '../../../../shared/ids.js';
-import { formatInstant } from '../../../../shared/schedule/instant.js';
-import { unrecognised } from '../queue/old-id.js';
+import { invalidField, type LtsError } from '../../../../shared/errors/lts-error.ts';
+import { timeOfId } from '../../../../shared/ids.ts';
+import { formatInstant } from '../../../../shared/schedule/instant.ts';
+import { unrecognised } from '../queue/old-id.ts';
 
 /** Maximum lead of a client's clock. */
 const maxClockLeadMs = 86_400_000;

@@ -1,6 +1,6 @@
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { WithStatus } from '../../store/status-store.js';
-import { runsAround } from '../queue/runs-around.js';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { WithStatus } from '../../store/status-store.ts';
+import { runsAround } from '../queue/runs-around.ts';
 
 /**
  * Returns the signal that a part waits for, if a run around it has that signal already. `features/waiting/pass-signals.ts` passes on

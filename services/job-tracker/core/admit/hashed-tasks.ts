@@ -3,13 +3,13 @@
  * names such a task by its text gets the stored id, so that no task exists twice. In the other direction, a client of
  * 0.25.0 that sends a hash gets the text, if a task lives under that.
  */
-import { encodeJob, hasField, mapField, withoutFields } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { hashedTaskIds } from '../../../../shared/job/names/hashed-names.js';
-import { isTaskId } from '../../../../shared/job/names/name-rule.js';
-import { olderTaskIdForm } from '../../../../shared/job/names/older-names.js';
-import { originalTaskId, shownTaskId, typedHashForm } from '../../../../shared/job/names/shown-task-id.js';
-import type { WithStatus } from '../../store/status-store.js';
+import { encodeJob, hasField, mapField, withoutFields } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { hashedTaskIds } from '../../../../shared/job/names/hashed-names.ts';
+import { isTaskId } from '../../../../shared/job/names/name-rule.ts';
+import { olderTaskIdForm } from '../../../../shared/job/names/older-names.ts';
+import { originalTaskId, shownTaskId, typedHashForm } from '../../../../shared/job/names/shown-task-id.ts';
+import type { WithStatus } from '../../store/status-store.ts';
 
 type Store = WithStatus<'findLiveTasks'>;
 /** Returns the id under which a task is stored, or else the given one. */

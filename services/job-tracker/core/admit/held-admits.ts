@@ -6,12 +6,12 @@
  * Only a group that frees slots quickly holds admits, and for at most 100 ms. A held admit is neither stored nor
  * acknowledged. The admits of a group keep their order, and those of a bundle (see commit-pipeline.ts) are stored together.
  */
-import type { Clock, Timer } from '../../../../shared/time/clock.js';
-import type { Reservation } from '../dispatch/reservation.js';
-import type { Bundle } from '../queue/fair-queue.js';
-import type { GroupQueue } from '../queue/owned-groups.js';
-import type { Admit } from '../../store/transitions.js';
-import { ruleFor } from '../../store/run-marks.js';
+import type { Clock, Timer } from '../../../../shared/time/clock.ts';
+import type { Reservation } from '../dispatch/reservation.ts';
+import type { Bundle } from '../queue/fair-queue.ts';
+import type { GroupQueue } from '../queue/owned-groups.ts';
+import type { Admit } from '../../store/transitions.ts';
+import { ruleFor } from '../../store/run-marks.ts';
 
 /** Stores an admit that was held, with a slot if it has got one. */
 export type StoreAdmit = (reservation: Reservation | undefined) => void;

@@ -7,19 +7,19 @@
  * dies in between, the worker delivers its result to the next owner, whose admit finds the waiting run as a duplicate.
  * A run that somebody has submitted meanwhile is found in the same way, and serves as the next run.
  */
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { asRepeated, decodeJob, withTriggerTime } from '../../../../shared/grpc/codecs/job-codec.js';
-import { newId } from '../../../../shared/ids.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import { policyOf } from './run-policy.js';
-import { toAdmit } from './to-admit.js';
-import type { CommitPipeline } from '../queue/commit-pipeline.js';
-import type { FollowCommits } from '../queue/follow-commits.js';
-import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
-import type { Failure } from '../history/left-out-parts.js';
-import { policyText } from '../../store/common/policy-text.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import type { Admit, OutcomeOf, Transition } from '../../store/transitions.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { asRepeated, decodeJob, withTriggerTime } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { newId } from '../../../../shared/ids.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import { policyOf } from './run-policy.ts';
+import { toAdmit } from './to-admit.ts';
+import type { CommitPipeline } from '../queue/commit-pipeline.ts';
+import type { FollowCommits } from '../queue/follow-commits.ts';
+import type { Execution, OwnedGroups } from '../queue/owned-groups.ts';
+import type { Failure } from '../history/left-out-parts.ts';
+import { policyText } from '../../store/common/policy-text.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import type { Admit, OutcomeOf, Transition } from '../../store/transitions.ts';
 
 export interface PassMessagesDeps {
   store: WithStatus<'findInstance' | 'countMessages'>;

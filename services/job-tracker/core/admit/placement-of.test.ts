@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { Placement } from '../../../../shared/grpc/generated/lts/v1/Placement.js';
-import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import { placementOf } from './placement-of.js';
+import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { Placement } from '../../../../shared/grpc/generated/lts/v1/Placement.ts';
+import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { placementOf } from './placement-of.ts';
 
 const textOf = (placement: Placement | null, more: Job = {}): string | undefined =>
   placementOf(decodeJob(encodeJob({ task_id: 't', node_group: 'g', type: 'mail', ...more, placement })))?.text;

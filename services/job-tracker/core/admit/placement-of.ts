@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { Placement__Output } from '../../../../shared/grpc/generated/lts/v1/Placement.js';
-import { isSchedule } from '../../../../shared/job/check-schedule.js';
-import { demandedCapabilities, namedBy } from '../../../../shared/job/job-tree.js';
-import { amountsOf } from '../../../../shared/job/resources.js';
-import { secretTag } from '../../../../shared/secrets/references.js';
-import { hashSlots, type NodeOrder, type PlacementRule, ruleOf, type StoredRule } from '../../store/placement-rule.js';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { Placement__Output } from '../../../../shared/grpc/generated/lts/v1/Placement.ts';
+import { isSchedule } from '../../../../shared/job/check-schedule.ts';
+import { demandedCapabilities, namedBy } from '../../../../shared/job/job-tree.ts';
+import { amountsOf } from '../../../../shared/job/resources.ts';
+import { secretTag } from '../../../../shared/secrets/references.ts';
+import { hashSlots, type NodeOrder, type PlacementRule, ruleOf, type StoredRule } from '../../store/placement-rule.ts';
 
 /** Orders that count the starts of jobs with the same key. */
 const countingOrders: ReadonlySet<NodeOrder> = new Set(['TURN', 'LEAST_USED', 'LONGEST_UNUSED'] as const);

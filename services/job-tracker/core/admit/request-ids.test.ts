@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { SubmitResult } from '../../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import type { RequestRow } from '../../store/request-store.js';
-import type { KnownState } from '../../store/status-store.js';
-import { RequestIds } from './request-ids.js';
-import { contentHashOf, requestKeyOf } from './request-key.js';
+import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { SubmitResult } from '../../../../shared/grpc/generated/lts/v1/SubmitResult.ts';
+import type { RequestRow } from '../../store/request-store.ts';
+import type { KnownState } from '../../store/status-store.ts';
+import { RequestIds } from './request-ids.ts';
+import { contentHashOf, requestKeyOf } from './request-key.ts';
 
 const requested = encodeJob({ task_id: 'requested', node_group: 'g', request_id: 'r' });
 

@@ -8,19 +8,19 @@
  * Failure: the read is no fence. If another owner stores the request id after it, the store refuses the job
  * (store/request-store.ts), and a second read gives the answer.
  */
-import { LtsError, toLtsError } from '../../../../shared/errors/lts-error.js';
-import { quoted } from '../../../../shared/errors/quoted.js';
-import { hasRequestId } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { SubmitResult } from '../../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { groupCheck } from '../../../../shared/job/job-names.js';
-import { readJob } from '../../../../shared/job/read-job.js';
-import type { Ownership } from '../ownership/ownership.js';
-import type { InstanceState } from '../../store/instance-state.js';
-import type { RequestRow } from '../../store/request-store.js';
-import type { WithStatus } from '../../store/status-store.js';
-import { type Admission, batchJobs } from './admission.js';
-import { refusal, toFirstAnswer } from './answers.js';
+import { LtsError, toLtsError } from '../../../../shared/errors/lts-error.ts';
+import { quoted } from '../../../../shared/errors/quoted.ts';
+import { hasRequestId } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { SubmitResult } from '../../../../shared/grpc/generated/lts/v1/SubmitResult.ts';
+import { groupCheck } from '../../../../shared/job/job-names.ts';
+import { readJob } from '../../../../shared/job/read-job.ts';
+import type { Ownership } from '../ownership/ownership.ts';
+import type { InstanceState } from '../../store/instance-state.ts';
+import type { RequestRow } from '../../store/request-store.ts';
+import type { WithStatus } from '../../store/status-store.ts';
+import { type Admission, batchJobs } from './admission.ts';
+import { refusal, toFirstAnswer } from './answers.ts';
 import {
   commonNameOf,
   findStoredIds,
@@ -28,9 +28,9 @@ import {
   otherIdsOf,
   renamedBytes,
   renamedFields,
-} from './hashed-tasks.js';
-import { contentHashOf, requestKeyOf } from './request-key.js';
-import type { KeptBy } from './submission.js';
+} from './hashed-tasks.ts';
+import { contentHashOf, requestKeyOf } from './request-key.ts';
+import type { KeptBy } from './submission.ts';
 
 export interface RequestIdDeps {
   admission: Pick<Admission, 'submit'>;

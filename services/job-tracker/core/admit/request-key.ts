@@ -1,7 +1,7 @@
 /** The hashes of a `RequestKey`. They are stored, so they must not change. */
 import { createHash } from 'node:crypto';
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { idFromBytes, isUuid } from '../../../../shared/ids.js';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { idFromBytes, isUuid } from '../../../../shared/ids.ts';
 
 export function requestKeyOf(nodeGroup: string, requestId: string): string {
   return idFromBytes(createHash('sha256').update(`${nodeGroup}\n${requestId}`).digest());

@@ -1,8 +1,8 @@
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { retryLawOf } from '../../../../shared/job/ends/retry-delay.js';
-import type { RunPolicy } from '../../store/queue-rows.js';
-import { placementOf } from './placement-of.js';
-import { storedKeyOf } from '../../store/key-store.js';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { retryLawOf } from '../../../../shared/job/ends/retry-delay.ts';
+import type { RunPolicy } from '../../store/queue-rows.ts';
+import { placementOf } from './placement-of.ts';
+import { storedKeyOf } from '../../store/key-store.ts';
 
 /** Returns the run policy of a job: the fields that decide about retries and timeouts. */
 export function policyOf(job: Job__Output): RunPolicy {

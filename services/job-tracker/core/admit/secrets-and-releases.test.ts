@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import type { Job, Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import { checkJob } from '../../../../shared/job/check-job.js';
-import { placementOf } from './placement-of.js';
+import type { Job, Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { checkJob } from '../../../../shared/job/check-job.ts';
+import { placementOf } from './placement-of.ts';
 
 const paying: Job = { secrets: ['pay'], script: { program: 'sh', environment: { A: '{{secret.pay}}' } } };
 const around = (job: Job): Job => ({ workflow: { steps: [{ name: 'a', job }] } });

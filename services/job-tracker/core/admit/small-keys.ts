@@ -1,4 +1,4 @@
-import type { WithStatus } from '../../store/status-store.js';
+import type { WithStatus } from '../../store/status-store.ts';
 
 /** Number of live runs from which a key gets no more into a full backlog. */
 const maxLiveRuns = 100;

@@ -1,16 +1,16 @@
 /* The checks that every submitted job passes, whether it is a single job, a schedule or a part. */
-import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { refuseSchedulerFields } from '../../../../shared/job/check-job.js';
-import { isSchedule } from '../../../../shared/job/check-schedule.js';
-import { refuseBrokenName, withValidText } from '../../../../shared/job/names/valid-text.js';
-import { withEveryIndex } from '../../../../shared/job/new-input/every-index.js';
-import { readJob } from '../../../../shared/job/read-job.js';
-import { refuseUnknown, unknownField } from '../../../../shared/job/unknown-field.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import { withValidTrace } from '../../../../shared/trace/job-bytes.js';
-import type { Ownership } from '../ownership/ownership.js';
-import type { IdCheck } from './check-id.js';
+import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { refuseSchedulerFields } from '../../../../shared/job/check-job.ts';
+import { isSchedule } from '../../../../shared/job/check-schedule.ts';
+import { refuseBrokenName, withValidText } from '../../../../shared/job/names/valid-text.ts';
+import { withEveryIndex } from '../../../../shared/job/new-input/every-index.ts';
+import { readJob } from '../../../../shared/job/read-job.ts';
+import { refuseUnknown, unknownField } from '../../../../shared/job/unknown-field.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import { withValidTrace } from '../../../../shared/trace/job-bytes.ts';
+import type { Ownership } from '../ownership/ownership.ts';
+import type { IdCheck } from './check-id.ts';
 
 /**
  * Where a job was kept before its submit. A `caller` keeps it in a table such as an outbox. The `scheduler` makes it from

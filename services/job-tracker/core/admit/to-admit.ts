@@ -1,10 +1,10 @@
-import { withoutRequestId } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { timeOfId } from '../../../../shared/ids.js';
-import { waitMsOf } from '../../../../shared/job/wait.js';
-import type { Admit } from '../../store/transitions.js';
-import { contentHashOf, requestKeyOf } from './request-key.js';
-import { policyOf } from './run-policy.js';
+import { withoutRequestId } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { timeOfId } from '../../../../shared/ids.ts';
+import { waitMsOf } from '../../../../shared/job/wait.ts';
+import type { Admit } from '../../store/transitions.ts';
+import { contentHashOf, requestKeyOf } from './request-key.ts';
+import { policyOf } from './run-policy.ts';
 
 /** Converts a submitted job to the transition that stores it. */
 export function toAdmit(

@@ -1,14 +1,14 @@
-import { invalidField } from '../../../../shared/errors/lts-error.js';
-import { quoted } from '../../../../shared/errors/quoted.js';
-import type { CancelJobsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/CancelJobsRequest.js';
-import { groupForm } from '../../../../shared/job/job-names.js';
-import { refuseSeconds } from '../../../../shared/job/field-checks.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import { isHoldPart } from '../../../../shared/workflow/changed-steps.js';
-import type { Ownership } from '../ownership/ownership.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import type { Cancellation } from './cancellation.js';
-import { pageSize } from '../../../../shared/grpc/pages.js';
+import { invalidField } from '../../../../shared/errors/lts-error.ts';
+import { quoted } from '../../../../shared/errors/quoted.ts';
+import type { CancelJobsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/CancelJobsRequest.ts';
+import { groupForm } from '../../../../shared/job/job-names.ts';
+import { refuseSeconds } from '../../../../shared/job/field-checks.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import { isHoldPart } from '../../../../shared/workflow/changed-steps.ts';
+import type { Ownership } from '../ownership/ownership.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import type { Cancellation } from './cancellation.ts';
+import { pageSize } from '../../../../shared/grpc/pages.ts';
 
 /** Maximum number of tasks that one call reads. It equals the number that one commit ends. */
 const maxTasks = 1_000;

@@ -1,6 +1,6 @@
-import type { Logger } from '../../../../shared/log/logger.js';
-import { jobOfProxy } from '../queue/proxies.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
+import type { Logger } from '../../../../shared/log/logger.ts';
+import { jobOfProxy } from '../queue/proxies.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 
 export type RunName = Pick<InstanceRow, 'id' | 'nodeGroup'>;
 

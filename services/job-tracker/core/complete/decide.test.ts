@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { type AttemptOutcome, mayFollow } from '../../store/instance-state.js';
-import { ruleOf } from '../../store/placement-rule.js';
-import type { RunPolicy } from '../../store/queue-rows.js';
-import { decide, type EndHints, type FinishedRun } from './decide.js';
-import { withNextMarks } from './next-marks.js';
+import { type AttemptOutcome, mayFollow } from '../../store/instance-state.ts';
+import { ruleOf } from '../../store/placement-rule.ts';
+import type { RunPolicy } from '../../store/queue-rows.ts';
+import { decide, type EndHints, type FinishedRun } from './decide.ts';
+import { withNextMarks } from './next-marks.ts';
 
 const policy: RunPolicy = { maxRetryTimes: 2, timeoutMs: 0, maxLost: 3, failOnLoss: false };
 const run = (more: Partial<FinishedRun> = {}): FinishedRun => ({

@@ -1,8 +1,8 @@
-import { maxSleepMs } from '../../../../shared/job/run-state.js';
-import { retryDelay } from '../../../../shared/job/ends/retry-delay.js';
-import type { AttemptOutcome } from '../../store/instance-state.js';
-import type { RunPolicy } from '../../store/queue-rows.js';
-import type { Finish } from '../../store/transitions.js';
+import { maxSleepMs } from '../../../../shared/job/run-state.ts';
+import { retryDelay } from '../../../../shared/job/ends/retry-delay.ts';
+import type { AttemptOutcome } from '../../store/instance-state.ts';
+import type { RunPolicy } from '../../store/queue-rows.ts';
+import type { Finish } from '../../store/transitions.ts';
 
 /** The facts of a run that the decision depends on. */
 export interface FinishedRun {

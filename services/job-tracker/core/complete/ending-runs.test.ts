@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { followCommits } from '../../../../test/kit/follow-commits.js';
-import { VirtualClock } from '../../../../test/kit/virtual-clock.js';
-import type { Dispatcher } from '../dispatch/dispatcher.js';
-import type { CommitPipeline, Settle } from '../queue/commit-pipeline.js';
-import { OwnedGroups, type OwnedPartition } from '../queue/owned-groups.js';
-import type { EndRuns, EndRunsOutcome, LeftRuns } from '../../store/schedule-store.js';
-import type { Transition } from '../../store/transitions.js';
-import { EndingRuns } from './ending-runs.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { followCommits } from '../../../../test/kit/follow-commits.ts';
+import { VirtualClock } from '../../../../test/kit/virtual-clock.ts';
+import type { Dispatcher } from '../dispatch/dispatcher.ts';
+import type { CommitPipeline, Settle } from '../queue/commit-pipeline.ts';
+import { OwnedGroups, type OwnedPartition } from '../queue/owned-groups.ts';
+import type { EndRuns, EndRunsOutcome, LeftRuns } from '../../store/schedule-store.ts';
+import type { Transition } from '../../store/transitions.ts';
+import { EndingRuns } from './ending-runs.ts';
 
 const left: LeftRuns = { nodeGroup: 'g', taskId: 't', by: 'delete' };
 

@@ -1,10 +1,10 @@
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { FollowCommits } from '../queue/follow-commits.js';
-import type { Dispatcher } from '../dispatch/dispatcher.js';
-import type { CommitPipeline, Settle } from '../queue/commit-pipeline.js';
-import type { OwnedGroups, OwnedPartition } from '../queue/owned-groups.js';
-import type { Alter, AlterOutcome, LeftRuns } from '../../store/schedule-store.js';
-import type { Cancel, CancelOutcome } from '../../store/transitions.js';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { FollowCommits } from '../queue/follow-commits.ts';
+import type { Dispatcher } from '../dispatch/dispatcher.ts';
+import type { CommitPipeline, Settle } from '../queue/commit-pipeline.ts';
+import type { OwnedGroups, OwnedPartition } from '../queue/owned-groups.ts';
+import type { Alter, AlterOutcome, LeftRuns } from '../../store/schedule-store.ts';
+import type { Cancel, CancelOutcome } from '../../store/transitions.ts';
 
 /** Maximum number of runs in one transition, because more would delay all other commits. */
 const maxRunsPerTransition = 1_000;

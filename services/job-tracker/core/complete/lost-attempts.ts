@@ -1,13 +1,13 @@
-import type { Logger } from '../../../../shared/log/logger.js';
-import type { EndCause } from '../../../../shared/job/ends/end-cause.js';
-import { isTruncated } from '../../../../shared/text/truncated.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { AttemptSettlement } from './settle-attempt.js';
-import type { Lease, Leases } from '../dispatch/polling/leases.js';
-import type { WorkerDirectory } from '../dispatch/worker-directory.js';
-import type { AttemptOutcome } from '../../store/instance-state.js';
-import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
-import { timedOut } from '../../../../shared/job/failure-output.js';
+import type { Logger } from '../../../../shared/log/logger.ts';
+import type { EndCause } from '../../../../shared/job/ends/end-cause.ts';
+import { isTruncated } from '../../../../shared/text/truncated.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { AttemptSettlement } from './settle-attempt.ts';
+import type { Lease, Leases } from '../dispatch/polling/leases.ts';
+import type { WorkerDirectory } from '../dispatch/worker-directory.ts';
+import type { AttemptOutcome } from '../../store/instance-state.ts';
+import type { Execution, OwnedGroups } from '../queue/owned-groups.ts';
+import { timedOut } from '../../../../shared/job/failure-output.ts';
 
 const retryMs = 1_000;
 /** Delay after a timeout before the owner ends the attempt. Normally the worker reports the timeout itself. */

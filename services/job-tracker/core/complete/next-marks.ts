@@ -1,8 +1,8 @@
-import type { AttemptOutcome } from '../../store/instance-state.js';
-import type { RunPolicy } from '../../store/queue-rows.js';
-import { type Marks, withMarks } from '../../store/run-marks.js';
-import type { Finish } from '../../store/transitions.js';
-import type { EndHints } from './decide.js';
+import type { AttemptOutcome } from '../../store/instance-state.ts';
+import type { RunPolicy } from '../../store/queue-rows.ts';
+import { type Marks, withMarks } from '../../store/run-marks.ts';
+import type { Finish } from '../../store/transitions.ts';
+import type { EndHints } from './decide.ts';
 
 /** Adds the new policy to a decision of `decide`, if the run continues with other marks. */
 export function withNextMarks(

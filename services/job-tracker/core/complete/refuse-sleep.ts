@@ -1,5 +1,5 @@
-import { maxSleepMs } from '../../../../shared/job/run-state.js';
-import type { AttemptEnd } from '../../store/transitions.js';
+import { maxSleepMs } from '../../../../shared/job/run-state.ts';
+import type { AttemptEnd } from '../../store/transitions.ts';
 
 /** Maximum number of attempts of a run that sleeps. Each keeps its record as long as the run. */
 const maxAttempts = 10_000;

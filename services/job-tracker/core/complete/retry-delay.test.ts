@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { RetryPolicy } from '../../../../shared/grpc/generated/lts/v1/RetryPolicy.js';
-import { idGenerator } from '../../../../shared/ids.js';
-import { checkJob } from '../../../../shared/job/check-job.js';
-import { policyOf } from '../admit/run-policy.js';
-import { decide, type EndHints } from './decide.js';
+import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { RetryPolicy } from '../../../../shared/grpc/generated/lts/v1/RetryPolicy.ts';
+import { idGenerator } from '../../../../shared/ids.ts';
+import { checkJob } from '../../../../shared/job/check-job.ts';
+import { policyOf } from '../admit/run-policy.ts';
+import { decide, type EndHints } from './decide.ts';
 
 /** Ids of one batch, which differ only in their counter. */
 const nextId = idGenerator((bytes) => bytes.fill(0));

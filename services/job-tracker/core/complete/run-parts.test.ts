@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
-import { VirtualClock } from '../../../../test/kit/virtual-clock.js';
-import type { FollowCommits } from '../queue/follow-commits.js';
-import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
-import type { Admit, Cancel } from '../../store/transitions.js';
-import { RunningParts } from '../queue/running-parts.js';
-import type { InstanceRow } from '../../store/status-store.js';
-import type { EndingRuns } from './ending-runs.js';
-import { RunParts } from './run-parts.js';
-import { partsTask } from '../../store/task-key.js';
+import { VirtualClock } from '../../../../test/kit/virtual-clock.ts';
+import type { FollowCommits } from '../queue/follow-commits.ts';
+import type { Execution, OwnedGroups } from '../queue/owned-groups.ts';
+import type { Admit, Cancel } from '../../store/transitions.ts';
+import { RunningParts } from '../queue/running-parts.ts';
+import type { InstanceRow } from '../../store/status-store.ts';
+import type { EndingRuns } from './ending-runs.ts';
+import { RunParts } from './run-parts.ts';
+import { partsTask } from '../../store/task-key.ts';
 
 /** The parts of run `run`, which the store finds like this. */
 function open(find = (): Promise<Partial<InstanceRow>> => Promise.resolve({ endedAt: 0 })): {

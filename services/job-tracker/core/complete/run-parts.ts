@@ -1,16 +1,16 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { PartitionListener } from '../ownership/ownership-ports.js';
-import type { FollowCommits } from '../queue/follow-commits.js';
-import type { Execution, GroupQueue, OwnedGroups, OwnedPartition } from '../queue/owned-groups.js';
-import { partPrefixOf, prefixOf } from '../../../../shared/workflow/part-id.js';
-import type { RunPolicy } from '../../store/queue-rows.js';
-import type { Admit, Cancel } from '../../store/transitions.js';
-import { hasParts } from '../queue/part-pages.js';
-import { ownsParts } from '../queue/running-parts.js';
-import { partsTask } from '../../store/task-key.js';
-import type { EndingRuns } from './ending-runs.js';
-import type { WithStatus } from '../../store/status-store.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { PartitionListener } from '../ownership/ownership-ports.ts';
+import type { FollowCommits } from '../queue/follow-commits.ts';
+import type { Execution, GroupQueue, OwnedGroups, OwnedPartition } from '../queue/owned-groups.ts';
+import { partPrefixOf, prefixOf } from '../../../../shared/workflow/part-id.ts';
+import type { RunPolicy } from '../../store/queue-rows.ts';
+import type { Admit, Cancel } from '../../store/transitions.ts';
+import { hasParts } from '../queue/part-pages.ts';
+import { ownsParts } from '../queue/running-parts.ts';
+import { partsTask } from '../../store/task-key.ts';
+import type { EndingRuns } from './ending-runs.ts';
+import type { WithStatus } from '../../store/status-store.ts';
 
 const retryMs = 1_000;
 /** Maximum number of runs that are remembered as cleared. */

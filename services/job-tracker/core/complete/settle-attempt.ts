@@ -1,15 +1,15 @@
-import { LtsError, toLtsError } from '../../../../shared/errors/lts-error.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import { finalMessage } from '../../../../shared/workflow/kept-ending.js';
-import type { CommitPipeline, Settle } from '../queue/commit-pipeline.js';
-import type { FollowCommits } from '../queue/follow-commits.js';
-import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
-import type { AttemptEnd, Finish } from '../../store/transitions.js';
-import { decide, type EndHints } from './decide.js';
-import { type Failure, type LeftOutDeps, leftOutParts } from '../history/left-out-parts.js';
-import { refuseSleep } from './refuse-sleep.js';
-import type { RunParts } from './run-parts.js';
-import { withNextMarks } from './next-marks.js';
+import { LtsError, toLtsError } from '../../../../shared/errors/lts-error.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import { finalMessage } from '../../../../shared/workflow/kept-ending.ts';
+import type { CommitPipeline, Settle } from '../queue/commit-pipeline.ts';
+import type { FollowCommits } from '../queue/follow-commits.ts';
+import type { Execution, OwnedGroups } from '../queue/owned-groups.ts';
+import type { AttemptEnd, Finish } from '../../store/transitions.ts';
+import { decide, type EndHints } from './decide.ts';
+import { type Failure, type LeftOutDeps, leftOutParts } from '../history/left-out-parts.ts';
+import { refuseSleep } from './refuse-sleep.ts';
+import type { RunParts } from './run-parts.ts';
+import { withNextMarks } from './next-marks.ts';
 
 /** Time after which a check of parts counts as a delay. */
 const slowCheckMs = 1_000;

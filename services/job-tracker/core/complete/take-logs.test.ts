@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { newId } from '../../../../shared/ids.js';
-import { silentLogger } from '../../../../shared/log/logger.js';
-import { VirtualClock } from '../../../../test/kit/virtual-clock.js';
-import type { WorkerSession } from '../dispatch/worker-session.js';
-import { LogIntake } from './take-logs.js';
+import { newId } from '../../../../shared/ids.ts';
+import { silentLogger } from '../../../../shared/log/logger.ts';
+import { VirtualClock } from '../../../../test/kit/virtual-clock.ts';
+import type { WorkerSession } from '../dispatch/worker-session.ts';
+import { LogIntake } from './take-logs.ts';
 
 function intakeFixture(): {
   clock: VirtualClock;

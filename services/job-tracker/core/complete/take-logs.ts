@@ -1,14 +1,14 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { LogLine__Output } from '../../../../shared/grpc/generated/lts/v1/LogLine.js';
-import { isId } from '../../../../shared/ids.js';
-import type { Logger } from '../../../../shared/log/logger.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import { Pacer } from '../../../../shared/time/pacer.js';
-import type { WorkerSession } from '../dispatch/worker-session.js';
-import type { Execution } from '../queue/owned-groups.js';
-import type { LogRow } from '../../store/log-and-feedback-rows.js';
-import type { QueueStore } from '../../store/queue-store.js';
-import { storable, storableTime } from './storable.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { LogLine__Output } from '../../../../shared/grpc/generated/lts/v1/LogLine.ts';
+import { isId } from '../../../../shared/ids.ts';
+import type { Logger } from '../../../../shared/log/logger.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import { Pacer } from '../../../../shared/time/pacer.ts';
+import type { WorkerSession } from '../dispatch/worker-session.ts';
+import type { Execution } from '../queue/owned-groups.ts';
+import type { LogRow } from '../../store/log-and-feedback-rows.ts';
+import type { QueueStore } from '../../store/queue-store.ts';
+import { storable, storableTime } from './storable.ts';
 
 /** A line from a worker, or from the tracker itself. */
 type GivenLine = Omit<LogLine__Output, 'cursor' | 'dropped' | 'tail_number' | 'drop_through'> & {

@@ -1,21 +1,21 @@
 import { describe, expect, it } from 'vitest';
-import { settle, VirtualClock } from '../../../../test/kit/virtual-clock.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { Results__Output } from '../../../../shared/grpc/generated/lts/v1/Results.js';
-import type { ResultsAck } from '../../../../shared/grpc/generated/lts/v1/ResultsAck.js';
-import { newId } from '../../../../shared/ids.js';
-import { silentLogger } from '../../../../shared/log/logger.js';
-import type { Worker } from '../dispatch/worker.js';
-import type { WorkerDirectory } from '../dispatch/worker-directory.js';
-import type { WorkerSession } from '../dispatch/worker-session.js';
-import { CommitFailed } from '../../store/commit-failed.js';
-import { CommitPipeline } from '../queue/commit-pipeline.js';
-import { OwnedGroups } from '../queue/owned-groups.js';
-import type { QueueStore } from '../../store/queue-store.js';
-import type { Outcome } from '../../store/transitions.js';
-import type { LostAttempts } from './lost-attempts.js';
-import type { AttemptSettlement } from './settle-attempt.js';
-import { ResultIntake } from './take-results.js';
+import { settle, VirtualClock } from '../../../../test/kit/virtual-clock.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { Results__Output } from '../../../../shared/grpc/generated/lts/v1/Results.ts';
+import type { ResultsAck } from '../../../../shared/grpc/generated/lts/v1/ResultsAck.ts';
+import { newId } from '../../../../shared/ids.ts';
+import { silentLogger } from '../../../../shared/log/logger.ts';
+import type { Worker } from '../dispatch/worker.ts';
+import type { WorkerDirectory } from '../dispatch/worker-directory.ts';
+import type { WorkerSession } from '../dispatch/worker-session.ts';
+import { CommitFailed } from '../../store/commit-failed.ts';
+import { CommitPipeline } from '../queue/commit-pipeline.ts';
+import { OwnedGroups } from '../queue/owned-groups.ts';
+import type { QueueStore } from '../../store/queue-store.ts';
+import type { Outcome } from '../../store/transitions.ts';
+import type { LostAttempts } from './lost-attempts.ts';
+import type { AttemptSettlement } from './settle-attempt.ts';
+import { ResultIntake } from './take-results.ts';
 
 /**
  * Returns the reason with which a result of an attempt that is not in memory is answered, after the store has replied.

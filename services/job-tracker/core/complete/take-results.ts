@@ -1,23 +1,23 @@
-import type { ResultRefusal } from '../../../../shared/grpc/generated/lts/v1/ResultRefusal.js';
-import { endCauseOf } from '../../../../shared/job/ends/end-cause.js';
-import type { Results__Output } from '../../../../shared/grpc/generated/lts/v1/Results.js';
-import type { TaskResult__Output } from '../../../../shared/grpc/generated/lts/v1/TaskResult.js';
-import { quoted } from '../../../../shared/errors/quoted.js';
-import { isId } from '../../../../shared/ids.js';
-import { builtInTypes } from '../../../../shared/job/built-in-jobs.js';
-import type { Logger } from '../../../../shared/log/logger.js';
-import { capResult } from '../../../../shared/text/cap-text.js';
-import { isTruncated, sizedMark } from '../../../../shared/text/truncated.js';
-import type { Worker } from '../dispatch/worker.js';
-import type { WorkerDirectory } from '../dispatch/worker-directory.js';
-import type { WorkerSession } from '../dispatch/worker-session.js';
-import type { CommitPipeline } from '../queue/commit-pipeline.js';
-import type { AttemptOutcome } from '../../store/instance-state.js';
-import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
-import type { LostAttempts } from './lost-attempts.js';
-import type { AttemptEnd } from '../../store/transitions.js';
-import { storableTime } from './storable.js';
-import type { AttemptSettlement } from './settle-attempt.js';
+import type { ResultRefusal } from '../../../../shared/grpc/generated/lts/v1/ResultRefusal.ts';
+import { endCauseOf } from '../../../../shared/job/ends/end-cause.ts';
+import type { Results__Output } from '../../../../shared/grpc/generated/lts/v1/Results.ts';
+import type { TaskResult__Output } from '../../../../shared/grpc/generated/lts/v1/TaskResult.ts';
+import { quoted } from '../../../../shared/errors/quoted.ts';
+import { isId } from '../../../../shared/ids.ts';
+import { builtInTypes } from '../../../../shared/job/built-in-jobs.ts';
+import type { Logger } from '../../../../shared/log/logger.ts';
+import { capResult } from '../../../../shared/text/cap-text.ts';
+import { isTruncated, sizedMark } from '../../../../shared/text/truncated.ts';
+import type { Worker } from '../dispatch/worker.ts';
+import type { WorkerDirectory } from '../dispatch/worker-directory.ts';
+import type { WorkerSession } from '../dispatch/worker-session.ts';
+import type { CommitPipeline } from '../queue/commit-pipeline.ts';
+import type { AttemptOutcome } from '../../store/instance-state.ts';
+import type { Execution, OwnedGroups } from '../queue/owned-groups.ts';
+import type { LostAttempts } from './lost-attempts.ts';
+import type { AttemptEnd } from '../../store/transitions.ts';
+import { storableTime } from './storable.ts';
+import type { AttemptSettlement } from './settle-attempt.ts';
 
 /** Outcomes that a worker may report. LOST is not among them, and an unknown outcome counts as an exception. */
 export const reportedOutcomes: ReadonlyMap<unknown, AttemptOutcome> = new Map(

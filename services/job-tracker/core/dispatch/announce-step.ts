@@ -1,10 +1,10 @@
-import { flowMember } from '../../../../shared/job/job-fields.js';
-import type { AttemptEnd } from '../../store/transitions.js';
-import { tagOf } from '../../../../shared/job/job-tree.js';
-import type { FinalState } from '../../store/instance-state.js';
-import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
-import type { WorkerDirectory } from './worker-directory.js';
-import type { WorkerSession } from './worker-session.js';
+import { flowMember } from '../../../../shared/job/job-fields.ts';
+import type { AttemptEnd } from '../../store/transitions.ts';
+import { tagOf } from '../../../../shared/job/job-tree.ts';
+import type { FinalState } from '../../store/instance-state.ts';
+import type { Execution, OwnedGroups } from '../queue/owned-groups.ts';
+import type { WorkerDirectory } from './worker-directory.ts';
+import type { WorkerSession } from './worker-session.ts';
 
 /**
  * Reports the end of a step to the worker that runs its workflow, so that the next step begins at once. Nothing depends on

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { ruleOf, type StoredRule } from '../../store/placement-rule.js';
-import { GroupWorkers } from './group-workers.js';
-import type { Worker } from './worker.js';
-import { demandOf, readDemand } from '../../store/demand.js';
+import { ruleOf, type StoredRule } from '../../store/placement-rule.ts';
+import { GroupWorkers } from './group-workers.ts';
+import type { Worker } from './worker.ts';
+import { demandOf, readDemand } from '../../store/demand.ts';
 
 const ruled = (rule: StoredRule) => ({ type: 'a', policy: { placement: ruleOf(JSON.stringify(rule)) } });
 

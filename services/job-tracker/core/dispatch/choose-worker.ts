@@ -1,8 +1,8 @@
-import type { NodeOrder, PlacementRule, StoredRule } from '../../store/placement-rule.js';
-import { spread } from '../../../../shared/text/text-hash.js';
-import { nextReader } from './next-reader.js';
-import type { NodeUsage } from './node-usage.js';
-import type { Worker } from './worker.js';
+import type { NodeOrder, PlacementRule, StoredRule } from '../../store/placement-rule.ts';
+import { spread } from '../../../../shared/text/text-hash.ts';
+import { nextReader } from './next-reader.ts';
+import type { NodeUsage } from './node-usage.ts';
+import type { Worker } from './worker.ts';
 
 /** Returns a negative number if a comes first. */
 type Compare = (a: Worker, b: Worker) => number;

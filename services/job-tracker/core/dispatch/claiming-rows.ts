@@ -3,11 +3,11 @@
  * of the rows. One that cannot start claims a node (node-resources.ts), which the rows behind it heed. The walk continues
  * behind the ready set, because that may be full of rows that wait for something else.
  */
-import type { ReadySet } from '../queue/ready-set.js';
-import type { ReadyKey, ReadyRow } from '../../store/queue-rows.js';
-import { compareReady } from '../../store/ready-key.js';
-import type { GroupWorkers } from './group-workers.js';
-import { demandOf, readDemand } from '../../store/demand.js';
+import type { ReadySet } from '../queue/ready-set.ts';
+import type { ReadyKey, ReadyRow } from '../../store/queue-rows.ts';
+import { compareReady } from '../../store/ready-key.ts';
+import type { GroupWorkers } from './group-workers.ts';
+import { demandOf, readDemand } from '../../store/demand.ts';
 
 /** Takes the first row that can start, after the rows before it have made their claims. */
 export function shiftClaiming(workers: GroupWorkers, ready: ReadySet): ReadyRow | undefined {

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { VirtualClock } from '../../../../test/kit/virtual-clock.js';
-import { ClockOffset } from './clock-offset.js';
+import { VirtualClock } from '../../../../test/kit/virtual-clock.ts';
+import { ClockOffset } from './clock-offset.ts';
 
 describe('ClockOffset', () => {
   let clock: VirtualClock;

@@ -1,5 +1,5 @@
-import type { Clock } from '../../../../shared/time/clock.js';
-import { ClockEstimate } from '../../../../shared/time/clock-estimate.js';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import { ClockEstimate } from '../../../../shared/time/clock-estimate.ts';
 
 /** Measures how far a worker's clock is off. The answer to each ping contains the time of that clock. */
 export class ClockOffset {

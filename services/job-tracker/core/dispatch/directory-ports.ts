@@ -1,5 +1,5 @@
-import type { Execution } from '../queue/owned-groups.js';
-import type { Worker } from './worker.js';
+import type { Execution } from '../queue/owned-groups.ts';
+import type { Worker } from './worker.ts';
 
 /** Callbacks for the components that depend on workers. */
 export interface DirectoryEvents {

@@ -1,21 +1,21 @@
 import { describe, expect, it, vi } from 'vitest';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { followCommits } from '../../../../test/kit/follow-commits.js';
-import { settle, VirtualClock } from '../../../../test/kit/virtual-clock.js';
-import { CommitPipeline } from '../queue/commit-pipeline.js';
-import type { FollowCommits } from '../queue/follow-commits.js';
-import { type Execution, OwnedGroups } from '../queue/owned-groups.js';
-import type { GroupLimits } from '../../store/group-limits.js';
-import { ruleOf } from '../../store/placement-rule.js';
-import type { ReadyChoice, ReadyRow } from '../../store/queue-rows.js';
-import type { CommitBatch, QueueStore } from '../../store/queue-store.js';
-import type { Outcome } from '../../store/transitions.js';
-import { Dispatcher } from './dispatcher.js';
-import { GroupWorkers } from './group-workers.js';
-import type { Reservation } from './reservation.js';
-import type { Worker } from './worker.js';
-import type { WorkerSession } from './worker-session.js';
-import type { WorkerDirectory } from './worker-directory.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { followCommits } from '../../../../test/kit/follow-commits.ts';
+import { settle, VirtualClock } from '../../../../test/kit/virtual-clock.ts';
+import { CommitPipeline } from '../queue/commit-pipeline.ts';
+import type { FollowCommits } from '../queue/follow-commits.ts';
+import { type Execution, OwnedGroups } from '../queue/owned-groups.ts';
+import type { GroupLimits } from '../../store/group-limits.ts';
+import { ruleOf } from '../../store/placement-rule.ts';
+import type { ReadyChoice, ReadyRow } from '../../store/queue-rows.ts';
+import type { CommitBatch, QueueStore } from '../../store/queue-store.ts';
+import type { Outcome } from '../../store/transitions.ts';
+import { Dispatcher } from './dispatcher.ts';
+import { GroupWorkers } from './group-workers.ts';
+import type { Reservation } from './reservation.ts';
+import type { Worker } from './worker.ts';
+import type { WorkerSession } from './worker-session.ts';
+import type { WorkerDirectory } from './worker-directory.ts';
 
 const policy = { maxRetryTimes: 0, timeoutMs: 0, maxLost: 3, failOnLoss: false };
 const row = (seq: number): ReadyRow => ({

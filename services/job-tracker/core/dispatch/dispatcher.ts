@@ -1,19 +1,19 @@
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { CommitPipeline } from '../queue/commit-pipeline.js';
-import type { FollowCommits } from '../queue/follow-commits.js';
-import { riskOf, type RunAtRisk } from '../queue/loss-risk.js';
-import { busyOf, type Execution, type GroupQueue, type OwnedGroups } from '../queue/owned-groups.js';
-import type { ReadyRow, RunPolicy } from '../../store/queue-rows.js';
-import type { RunState } from '../../store/run-state-store.js';
-import { shiftClaiming } from './claiming-rows.js';
-import type { GroupWorkers } from './group-workers.js';
-import { type LateRunDeps, LateRuns } from './late-runs.js';
-import { hasPlacement, ReadyReads, type ReadyStore } from './ready-reads.js';
-import { Reservation } from './reservation.js';
-import { TaskSender, type TaskSenderDeps } from './task-sender.js';
-import type { WorkerDirectory } from './worker-directory.js';
-import { ruleFor } from '../../store/run-marks.js';
-import { type Demanding, readDemand } from '../../store/demand.js';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { CommitPipeline } from '../queue/commit-pipeline.ts';
+import type { FollowCommits } from '../queue/follow-commits.ts';
+import { riskOf, type RunAtRisk } from '../queue/loss-risk.ts';
+import { busyOf, type Execution, type GroupQueue, type OwnedGroups } from '../queue/owned-groups.ts';
+import type { ReadyRow, RunPolicy } from '../../store/queue-rows.ts';
+import type { RunState } from '../../store/run-state-store.ts';
+import { shiftClaiming } from './claiming-rows.ts';
+import type { GroupWorkers } from './group-workers.ts';
+import { type LateRunDeps, LateRuns } from './late-runs.ts';
+import { hasPlacement, ReadyReads, type ReadyStore } from './ready-reads.ts';
+import { Reservation } from './reservation.ts';
+import { TaskSender, type TaskSenderDeps } from './task-sender.ts';
+import type { WorkerDirectory } from './worker-directory.ts';
+import { ruleFor } from '../../store/run-marks.ts';
+import { type Demanding, readDemand } from '../../store/demand.ts';
 
 export interface DispatcherDeps extends TaskSenderDeps {
   follow: FollowCommits;

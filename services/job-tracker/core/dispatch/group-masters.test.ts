@@ -1,8 +1,8 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import type { GroupMaster } from '../../../../shared/grpc/generated/lts/v1/GroupMaster.js';
-import { VirtualClock } from '../../../../test/kit/virtual-clock.js';
-import { OwnedGroups } from '../queue/owned-groups.js';
-import { GroupMasters } from './group-masters.js';
+import type { GroupMaster } from '../../../../shared/grpc/generated/lts/v1/GroupMaster.ts';
+import { VirtualClock } from '../../../../test/kit/virtual-clock.ts';
+import { OwnedGroups } from '../queue/owned-groups.ts';
+import { GroupMasters } from './group-masters.ts';
 
 const graceMs = 9_000;
 

@@ -1,6 +1,6 @@
-import type { GroupMaster } from '../../../../shared/grpc/generated/lts/v1/GroupMaster.js';
-import type { Clock, Timer } from '../../../../shared/time/clock.js';
-import type { OwnedGroups } from '../queue/owned-groups.js';
+import type { GroupMaster } from '../../../../shared/grpc/generated/lts/v1/GroupMaster.ts';
+import type { Clock, Timer } from '../../../../shared/time/clock.ts';
+import type { OwnedGroups } from '../queue/owned-groups.ts';
 
 /** The operations on the members of a group. */
 export interface MemberPort<M> {

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { VirtualClock } from '../../../../test/kit/virtual-clock.js';
-import type { Execution } from '../queue/owned-groups.js';
-import { GroupWorkers } from './group-workers.js';
-import type { Worker } from './worker.js';
+import { VirtualClock } from '../../../../test/kit/virtual-clock.ts';
+import type { Execution } from '../queue/owned-groups.ts';
+import { GroupWorkers } from './group-workers.ts';
+import type { Worker } from './worker.ts';
 
 /** A group of idle workers of eight slots that has just ended this many jobs of the type `light`. */
 async function groupAfter(workerCount: number, ends: number) {

@@ -1,16 +1,16 @@
-import { type Clock, systemClock } from '../../../../shared/time/clock.js';
-import { type LossRisk, riskOf } from '../queue/loss-risk.js';
-import type { Execution } from '../queue/owned-groups.js';
-import type { PlacementRule } from '../../store/placement-rule.js';
-import type { ReadyRow } from '../../store/queue-rows.js';
-import { chooseWorker, claimableWorkers, mayRun } from './choose-worker.js';
-import { nextReader } from './next-reader.js';
-import { type EndStart, NodeUsage } from './node-usage.js';
-import { Separation } from './separation.js';
-import { TurnLengths } from './turn-lengths.js';
-import type { Worker } from './worker.js';
-import { ruleFor } from '../../store/run-marks.js';
-import { type Demanding, readDemand } from '../../store/demand.js';
+import { type Clock, systemClock } from '../../../../shared/time/clock.ts';
+import { type LossRisk, riskOf } from '../queue/loss-risk.ts';
+import type { Execution } from '../queue/owned-groups.ts';
+import type { PlacementRule } from '../../store/placement-rule.ts';
+import type { ReadyRow } from '../../store/queue-rows.ts';
+import { chooseWorker, claimableWorkers, mayRun } from './choose-worker.ts';
+import { nextReader } from './next-reader.ts';
+import { type EndStart, NodeUsage } from './node-usage.ts';
+import { Separation } from './separation.ts';
+import { TurnLengths } from './turn-lengths.ts';
+import type { Worker } from './worker.ts';
+import { ruleFor } from '../../store/run-marks.ts';
+import { type Demanding, readDemand } from '../../store/demand.ts';
 
 /** Maximum number of retries of a group whose last node is remembered. */
 const maxFailedNodes = 10_000;

@@ -1,6 +1,6 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { WorkerDirectory } from './worker-directory.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { WorkerDirectory } from './worker-directory.ts';
 
 /** Pings every session and closes those that were silent for three intervals, which starts their grace time. */
 export class Heartbeat {

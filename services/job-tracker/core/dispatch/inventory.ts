@@ -1,6 +1,6 @@
-import type { HeldAttempt__Output } from '../../../../shared/grpc/generated/lts/v1/HeldAttempt.js';
-import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
-import type { Worker } from './worker.js';
+import type { HeldAttempt__Output } from '../../../../shared/grpc/generated/lts/v1/HeldAttempt.ts';
+import type { Execution, OwnedGroups } from '../queue/owned-groups.ts';
+import type { Worker } from './worker.ts';
 
 /**
  * Takes one entry of a worker's inventory, and stops the attempt if the store does not have it. It also stops one whose

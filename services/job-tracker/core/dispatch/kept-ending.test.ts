@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { keptEndingPrefix } from '../../../../shared/workflow/kept-ending.js';
-import type { WithStatus } from '../../store/status-store.js';
-import { keptEndingFor } from './kept-ending.js';
+import { keptEndingPrefix } from '../../../../shared/workflow/kept-ending.ts';
+import type { WithStatus } from '../../store/status-store.ts';
+import { keptEndingFor } from './kept-ending.ts';
 
 it('gives a failure, and never an empty ending, to a run that has slept since its ending was kept', async () => {
   const attempts = [

@@ -1,6 +1,6 @@
-import { findKeptEnding, keptEndingPrefix } from '../../../../shared/workflow/kept-ending.js';
-import type { Execution } from '../queue/owned-groups.js';
-import type { WithStatus } from '../../store/status-store.js';
+import { findKeptEnding, keptEndingPrefix } from '../../../../shared/workflow/kept-ending.ts';
+import type { Execution } from '../queue/owned-groups.ts';
+import type { WithStatus } from '../../store/status-store.ts';
 
 const failure = { outcome: 'ATTEMPT_OUTCOME_FAILED', retryAt: 0, signals: 0, failures: 0 };
 /** Ending for a run whose mark an older tracker has left after a sleep or retry. With the mark, its runner could run twice. */

@@ -1,6 +1,6 @@
 /* A worker may report a success after the tracker has given its attempt up. The next attempt then ends with that result, unsent. */
-import type { Execution } from '../queue/owned-groups.js';
-import type { AttemptRow, WithStatus } from '../../store/status-store.js';
+import type { Execution } from '../queue/owned-groups.ts';
+import type { AttemptRow, WithStatus } from '../../store/status-store.ts';
 
 /** Reads the late result that spares this attempt, if any. Returns no promise if no earlier one can have been given up. */
 export function lateResultFor(

@@ -1,11 +1,11 @@
-import { readGivenFields } from '../../../../shared/grpc/codecs/job-codec.js';
-import { timeOfId } from '../../../../shared/ids.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { CommitPipeline } from '../queue/commit-pipeline.js';
-import type { FollowCommits } from '../queue/follow-commits.js';
-import type { GroupQueue } from '../queue/owned-groups.js';
-import type { ReadyRow, RunPolicy } from '../../store/queue-rows.js';
-import type { WithStatus } from '../../store/status-store.js';
+import { readGivenFields } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { timeOfId } from '../../../../shared/ids.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { CommitPipeline } from '../queue/commit-pipeline.ts';
+import type { FollowCommits } from '../queue/follow-commits.ts';
+import type { GroupQueue } from '../queue/owned-groups.ts';
+import type { ReadyRow, RunPolicy } from '../../store/queue-rows.ts';
+import type { WithStatus } from '../../store/status-store.ts';
 
 /** The members of a run that decide whether it is too late to begin. A new run has neither retries nor losses. */
 interface TimedRun extends Pick<ReadyRow, 'scheduledAt'>, Partial<Pick<ReadyRow, 'retryTimes' | 'lostTimes'>> {

@@ -2,7 +2,7 @@
  * Chooses who gets a run whose payload a worker could not read. During a deployment the newest process has the new code,
  * and the oldest one the old code. The choice is made anew at each dispatch, so a run never waits for a worker that has left.
  */
-import type { Worker } from './worker.js';
+import type { Worker } from './worker.ts';
 
 /** Maximum workers that try one payload in a row. It ends the search while new processes keep starting. */
 const maxReaders = 5;

@@ -1,6 +1,6 @@
-import type { Amounts } from '../../../../shared/job/resources.js';
-import type { Worker } from './worker.js';
-import { Totals } from './worker-executions.js';
+import type { Amounts } from '../../../../shared/job/resources.ts';
+import type { Worker } from './worker.ts';
+import { Totals } from './worker-executions.ts';
 
 /** A node on which a waiting run keeps resources from the runs behind it. */
 export interface Claim {

@@ -1,7 +1,7 @@
-import { lruCache } from '../../../../shared/lru-cache.js';
-import type { PlacementRule } from '../../store/placement-rule.js';
-import { NodeResources } from './node-resources.js';
-import type { Worker } from './worker.js';
+import { lruCache } from '../../../../shared/lru-cache.ts';
+import type { PlacementRule } from '../../store/placement-rule.ts';
+import { NodeResources } from './node-resources.ts';
+import type { Worker } from './worker.ts';
 
 /** Maximum number of remembered keys. */
 const maxKeys = 10_000;

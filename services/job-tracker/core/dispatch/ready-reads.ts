@@ -1,12 +1,12 @@
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { DemandsRead } from '../queue/further-rows.js';
-import type { GroupQueue, OwnedGroups } from '../queue/owned-groups.js';
-import type { ReadyRow } from '../../store/queue-rows.js';
-import type { QueueStore } from '../../store/queue-store.js';
-import { justBefore } from '../../store/ready-key.js';
-import { wantedDemands } from './claiming-rows.js';
-import type { GroupWorkers } from './group-workers.js';
-import { ruleFor } from '../../store/run-marks.js';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { DemandsRead } from '../queue/further-rows.ts';
+import type { GroupQueue, OwnedGroups } from '../queue/owned-groups.ts';
+import type { ReadyRow } from '../../store/queue-rows.ts';
+import type { QueueStore } from '../../store/queue-store.ts';
+import { justBefore } from '../../store/ready-key.ts';
+import { wantedDemands } from './claiming-rows.ts';
+import type { GroupWorkers } from './group-workers.ts';
+import { ruleFor } from '../../store/run-marks.ts';
 
 export type ReadyStore = Pick<QueueStore, 'readReady' | 'seekReady' | 'readDemands'>;
 

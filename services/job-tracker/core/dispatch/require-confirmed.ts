@@ -1,8 +1,8 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { WithStatus } from '../../store/status-store.js';
-import { isId } from '../../../../shared/ids.js';
-import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
-import { leaseMsOf } from './polling/poll-incarnation.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { WithStatus } from '../../store/status-store.ts';
+import { isId } from '../../../../shared/ids.ts';
+import type { Execution, OwnedGroups } from '../queue/owned-groups.ts';
+import { leaseMsOf } from './polling/poll-incarnation.ts';
 
 /**
  * Refuses a part or a checkpoint of an attempt from before a rewind, until its worker's inventory shows that it has lost

@@ -1,8 +1,8 @@
-import type { GroupQueue } from '../queue/owned-groups.js';
-import type { WorkerIdentity } from '../../store/queue-rows.js';
-import type { Taken } from './group-workers.js';
-import type { Worker } from './worker.js';
-import type { WorkerSession } from './worker-session.js';
+import type { GroupQueue } from '../queue/owned-groups.ts';
+import type { WorkerIdentity } from '../../store/queue-rows.ts';
+import type { Taken } from './group-workers.ts';
+import type { Worker } from './worker.ts';
+import type { WorkerSession } from './worker-session.ts';
 
 /** A free slot of a worker, kept for an attempt while its commit is on the way. */
 export class Reservation {

@@ -1,6 +1,6 @@
-import type { GroupQueue } from '../queue/owned-groups.js';
-import { maxReadyPerKey } from '../../store/key-store.js';
-import { freeSlotsOf, type Worker } from './worker.js';
+import type { GroupQueue } from '../queue/owned-groups.ts';
+import { maxReadyPerKey } from '../../store/key-store.ts';
+import { freeSlotsOf, type Worker } from './worker.ts';
 
 /** Bounds the work of one turn. */
 const maxRoom = 512;

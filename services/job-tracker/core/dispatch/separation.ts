@@ -1,7 +1,7 @@
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { LossRisk } from '../queue/loss-risk.js';
-import type { Execution } from '../queue/owned-groups.js';
-import type { Worker } from './worker.js';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { LossRisk } from '../queue/loss-risk.ts';
+import type { Execution } from '../queue/owned-groups.ts';
+import type { Worker } from './worker.ts';
 
 /** Maximum time for which an attempt keeps other runs from its worker. */
 export const maxSeparationMs = 600_000;

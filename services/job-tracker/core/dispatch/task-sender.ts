@@ -1,18 +1,18 @@
-import { withValidText } from '../../../../shared/job/names/valid-text.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import { withoutMarks } from '../../../../shared/workflow/replay-mark.js';
-import type { CommitPipeline } from '../queue/commit-pipeline.js';
-import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
-import type { RunState } from '../../store/run-state-store.js';
-import type { WithStatus } from '../../store/status-store.js';
-import { keptEndingFor } from './kept-ending.js';
-import { isTooLate } from './late-runs.js';
-import type { Reservation } from './reservation.js';
-import type { Worker } from './worker.js';
-import type { WorkerDirectory } from './worker-directory.js';
-import type { WorkerSession } from './worker-session.js';
-import { lateResultFor } from './late-result.js';
-import { markTags } from '../../store/run-marks.js';
+import { withValidText } from '../../../../shared/job/names/valid-text.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import { withoutMarks } from '../../../../shared/workflow/replay-mark.ts';
+import type { CommitPipeline } from '../queue/commit-pipeline.ts';
+import type { Execution, OwnedGroups } from '../queue/owned-groups.ts';
+import type { RunState } from '../../store/run-state-store.ts';
+import type { WithStatus } from '../../store/status-store.ts';
+import { keptEndingFor } from './kept-ending.ts';
+import { isTooLate } from './late-runs.ts';
+import type { Reservation } from './reservation.ts';
+import type { Worker } from './worker.ts';
+import type { WorkerDirectory } from './worker-directory.ts';
+import type { WorkerSession } from './worker-session.ts';
+import { lateResultFor } from './late-result.ts';
+import { markTags } from '../../store/run-marks.ts';
 
 export interface TaskSenderDeps {
   groups: OwnedGroups;

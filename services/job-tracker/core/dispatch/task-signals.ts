@@ -1,12 +1,12 @@
-import { readGivenFields } from '../../../../shared/grpc/codecs/job-codec.js';
-import { builtInTypes } from '../../../../shared/job/built-in-jobs.js';
-import type { AnyJob } from '../../../../shared/job/job-field.js';
-import { findKeptEnding } from '../../../../shared/workflow/kept-ending.js';
-import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
-import { isAbandoned } from '../queue/proxies.js';
-import { runsAround } from '../queue/runs-around.js';
-import type { RunState } from '../../store/run-state-store.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
+import { readGivenFields } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { builtInTypes } from '../../../../shared/job/built-in-jobs.ts';
+import type { AnyJob } from '../../../../shared/job/job-field.ts';
+import { findKeptEnding } from '../../../../shared/workflow/kept-ending.ts';
+import type { Execution, OwnedGroups } from '../queue/owned-groups.ts';
+import { isAbandoned } from '../queue/proxies.ts';
+import { runsAround } from '../queue/runs-around.ts';
+import type { RunState } from '../../store/run-state-store.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 
 export interface TaskSignalDeps {
   store: WithStatus<'findInstance' | 'listAttempts'>;

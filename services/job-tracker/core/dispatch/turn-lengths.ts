@@ -1,4 +1,4 @@
-import type { Clock } from '../../../../shared/time/clock.js';
+import type { Clock } from '../../../../shared/time/clock.ts';
 
 /** Ends are counted in windows of this length. */
 const windowMs = 200;

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { silentLogger } from '../../../../shared/log/logger.js';
-import { VirtualClock } from '../../../../test/kit/virtual-clock.js';
-import type { Worker } from './worker.js';
-import { WorkerClocks } from './worker-clocks.js';
+import { silentLogger } from '../../../../shared/log/logger.ts';
+import { VirtualClock } from '../../../../test/kit/virtual-clock.ts';
+import type { Worker } from './worker.ts';
+import { WorkerClocks } from './worker-clocks.ts';
 
 const hour = 3_600_000;
 

@@ -1,9 +1,9 @@
-import type { AttemptOutcome__Output } from '../../../../shared/grpc/generated/lts/v1/AttemptOutcome.js';
-import type { Pong__Output } from '../../../../shared/grpc/generated/lts/v1/Pong.js';
-import type { Logger } from '../../../../shared/log/logger.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { Worker } from './worker.js';
-import type { WorkerSession } from './worker-session.js';
+import type { AttemptOutcome__Output } from '../../../../shared/grpc/generated/lts/v1/AttemptOutcome.ts';
+import type { Pong__Output } from '../../../../shared/grpc/generated/lts/v1/Pong.ts';
+import type { Logger } from '../../../../shared/log/logger.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { Worker } from './worker.ts';
+import type { WorkerSession } from './worker-session.ts';
 
 /** Offset from the store's clock above which a warning is logged. */
 const clockWarningMs = 5_000;

@@ -1,12 +1,12 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { StreamWriter } from '../../../../shared/grpc/stream-writer.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { silentLogger } from '../../../../shared/log/logger.js';
-import { VirtualClock } from '../../../../test/kit/virtual-clock.js';
-import { type Execution, OwnedGroups } from '../queue/owned-groups.js';
-import type { Worker } from './worker.js';
-import { WorkerDirectory } from './worker-directory.js';
-import { type RawTask, type RawWorkResponse, WorkerSession } from './worker-session.js';
+import { StreamWriter } from '../../../../shared/grpc/stream-writer.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { silentLogger } from '../../../../shared/log/logger.ts';
+import { VirtualClock } from '../../../../test/kit/virtual-clock.ts';
+import { type Execution, OwnedGroups } from '../queue/owned-groups.ts';
+import type { Worker } from './worker.ts';
+import { WorkerDirectory } from './worker-directory.ts';
+import { type RawTask, type RawWorkResponse, WorkerSession } from './worker-session.ts';
 
 const graceMs = 10_000;
 const policy = { maxRetryTimes: 0, timeoutMs: 0, maxLost: 3, failOnLoss: false };

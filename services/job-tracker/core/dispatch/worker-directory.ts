@@ -1,18 +1,18 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { GroupMaster } from '../../../../shared/grpc/generated/lts/v1/GroupMaster.js';
-import type { Hello__Output } from '../../../../shared/grpc/generated/lts/v1/Hello.js';
-import type { HeldAttempt__Output } from '../../../../shared/grpc/generated/lts/v1/HeldAttempt.js';
-import type { Logger } from '../../../../shared/log/logger.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import { GroupMasters } from './group-masters.js';
-import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
-import type { ExecutingRow, WorkerIdentity } from '../../store/queue-rows.js';
-import type { DirectoryEvents, DirectorySettings } from './directory-ports.js';
-import { GroupWorkers } from './group-workers.js';
-import { lostBy, takeHeld } from './inventory.js';
-import { Worker } from './worker.js';
-import { WorkerClocks } from './worker-clocks.js';
-import type { WorkerSession } from './worker-session.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { GroupMaster } from '../../../../shared/grpc/generated/lts/v1/GroupMaster.ts';
+import type { Hello__Output } from '../../../../shared/grpc/generated/lts/v1/Hello.ts';
+import type { HeldAttempt__Output } from '../../../../shared/grpc/generated/lts/v1/HeldAttempt.ts';
+import type { Logger } from '../../../../shared/log/logger.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import { GroupMasters } from './group-masters.ts';
+import type { Execution, OwnedGroups } from '../queue/owned-groups.ts';
+import type { ExecutingRow, WorkerIdentity } from '../../store/queue-rows.ts';
+import type { DirectoryEvents, DirectorySettings } from './directory-ports.ts';
+import { GroupWorkers } from './group-workers.ts';
+import { lostBy, takeHeld } from './inventory.ts';
+import { Worker } from './worker.ts';
+import { WorkerClocks } from './worker-clocks.ts';
+import type { WorkerSession } from './worker-session.ts';
 
 /** Interval between inventory requests to a working worker, in milliseconds. */
 const inventoryIntervalMs = 60_000;

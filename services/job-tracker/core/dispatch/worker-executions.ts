@@ -1,6 +1,6 @@
-import type { Amounts } from '../../../../shared/job/resources.js';
-import { type LossRisk, riskOf } from '../queue/loss-risk.js';
-import type { Execution } from '../queue/owned-groups.js';
+import type { Amounts } from '../../../../shared/job/resources.ts';
+import { type LossRisk, riskOf } from '../queue/loss-risk.ts';
+import type { Execution } from '../queue/owned-groups.ts';
 
 /** Sums of amounts in thousandths, by name. */
 export class Totals {

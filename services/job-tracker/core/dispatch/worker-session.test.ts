@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { StreamWriter } from '../../../../shared/grpc/stream-writer.js';
-import { newId } from '../../../../shared/ids.js';
-import { type RawTask, type RawWorkResponse, WorkerSession } from './worker-session.js';
-import { VirtualClock } from '../../../../test/kit/virtual-clock.js';
+import { StreamWriter } from '../../../../shared/grpc/stream-writer.ts';
+import { newId } from '../../../../shared/ids.ts';
+import { type RawTask, type RawWorkResponse, WorkerSession } from './worker-session.ts';
+import { VirtualClock } from '../../../../test/kit/virtual-clock.ts';
 
 const mib = 1024 * 1024;
 

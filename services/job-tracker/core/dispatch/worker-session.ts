@@ -1,18 +1,18 @@
-import type { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { AttemptRef } from '../../../../shared/grpc/generated/lts/v1/AttemptRef.js';
-import type { EndedStep } from '../../../../shared/grpc/generated/lts/v1/EndedStep.js';
-import type { GroupMaster } from '../../../../shared/grpc/generated/lts/v1/GroupMaster.js';
-import type { Pong__Output } from '../../../../shared/grpc/generated/lts/v1/Pong.js';
-import type { ResultsAck } from '../../../../shared/grpc/generated/lts/v1/ResultsAck.js';
-import type { Task } from '../../../../shared/grpc/generated/lts/v1/Task.js';
-import type { Tasks } from '../../../../shared/grpc/generated/lts/v1/Tasks.js';
-import type { WorkResponse } from '../../../../shared/grpc/generated/lts/v1/WorkResponse.js';
-import type { Raw } from '../../../../shared/grpc/contract.js';
-import type { StreamWriter } from '../../../../shared/grpc/stream-writer.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import { Pacer } from '../../../../shared/time/pacer.js';
-import type { HeldEpoch } from '../../store/queue-store.js';
-import { ClockOffset } from './clock-offset.js';
+import type { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { AttemptRef } from '../../../../shared/grpc/generated/lts/v1/AttemptRef.ts';
+import type { EndedStep } from '../../../../shared/grpc/generated/lts/v1/EndedStep.ts';
+import type { GroupMaster } from '../../../../shared/grpc/generated/lts/v1/GroupMaster.ts';
+import type { Pong__Output } from '../../../../shared/grpc/generated/lts/v1/Pong.ts';
+import type { ResultsAck } from '../../../../shared/grpc/generated/lts/v1/ResultsAck.ts';
+import type { Task } from '../../../../shared/grpc/generated/lts/v1/Task.ts';
+import type { Tasks } from '../../../../shared/grpc/generated/lts/v1/Tasks.ts';
+import type { WorkResponse } from '../../../../shared/grpc/generated/lts/v1/WorkResponse.ts';
+import type { Raw } from '../../../../shared/grpc/contract.ts';
+import type { StreamWriter } from '../../../../shared/grpc/stream-writer.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import { Pacer } from '../../../../shared/time/pacer.ts';
+import type { HeldEpoch } from '../../store/queue-store.ts';
+import { ClockOffset } from './clock-offset.ts';
 
 /** A task with its job as bytes. */
 export type RawTask = Omit<Raw<Task>, 'job'> & { job: Buffer };

@@ -1,16 +1,16 @@
-import type { Hello__Output } from '../../../../shared/grpc/generated/lts/v1/Hello.js';
-import type { TakeTasksRequest__Output } from '../../../../shared/grpc/generated/lts/v1/TakeTasksRequest.js';
-import { builtInTypes } from '../../../../shared/job/built-in-jobs.js';
-import { amountsOf } from '../../../../shared/job/resources.js';
-import { isId, timeOfId } from '../../../../shared/ids.js';
-import type { Timer } from '../../../../shared/time/clock.js';
-import type { Execution } from '../queue/owned-groups.js';
-import type { StoredRule } from '../../store/placement-rule.js';
-import type { WorkerIdentity } from '../../store/queue-rows.js';
-import { leaseMsOf } from './polling/poll-incarnation.js';
-import { WorkerExecutions } from './worker-executions.js';
-import type { WorkerSession } from './worker-session.js';
-import { markTags } from '../../store/run-marks.js';
+import type { Hello__Output } from '../../../../shared/grpc/generated/lts/v1/Hello.ts';
+import type { TakeTasksRequest__Output } from '../../../../shared/grpc/generated/lts/v1/TakeTasksRequest.ts';
+import { builtInTypes } from '../../../../shared/job/built-in-jobs.ts';
+import { amountsOf } from '../../../../shared/job/resources.ts';
+import { isId, timeOfId } from '../../../../shared/ids.ts';
+import type { Timer } from '../../../../shared/time/clock.ts';
+import type { Execution } from '../queue/owned-groups.ts';
+import type { StoredRule } from '../../store/placement-rule.ts';
+import type { WorkerIdentity } from '../../store/queue-rows.ts';
+import { leaseMsOf } from './polling/poll-incarnation.ts';
+import { WorkerExecutions } from './worker-executions.ts';
+import type { WorkerSession } from './worker-session.ts';
+import { markTags } from '../../store/run-marks.ts';
 
 /** Maximum length of a worker's descriptive texts. */
 const maxNameLength = 256;

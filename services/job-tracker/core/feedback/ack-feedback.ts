@@ -1,11 +1,11 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { ReceivedOf, ReplyOf } from '../../../../shared/grpc/methods.js';
-import { isId } from '../../../../shared/ids.js';
-import { refuse } from '../../../../shared/job/field-checks.js';
-import { groupCheck } from '../../../../shared/job/job-names.js';
-import type { Ownership } from '../ownership/ownership.js';
-import type { QueueStore } from '../../store/queue-store.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { ReceivedOf, ReplyOf } from '../../../../shared/grpc/methods.ts';
+import { isId } from '../../../../shared/ids.ts';
+import { refuse } from '../../../../shared/job/field-checks.ts';
+import { groupCheck } from '../../../../shared/job/job-names.ts';
+import type { Ownership } from '../ownership/ownership.ts';
+import type { QueueStore } from '../../store/queue-store.ts';
 
 /** Removes a result from the feedback queue of its group, also a dead one. Throws NOT_FOUND. */
 export async function ackFeedback(

@@ -1,8 +1,8 @@
-import type { Clock } from '../../../../shared/time/clock.js';
-import { GroupMasters, type MemberPort } from '../dispatch/group-masters.js';
-import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { FeedbackDelivery } from './feedback-delivery.js';
-import type { Receiver } from './receiver.js';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import { GroupMasters, type MemberPort } from '../dispatch/group-masters.ts';
+import type { OwnedGroups } from '../queue/owned-groups.ts';
+import type { FeedbackDelivery } from './feedback-delivery.ts';
+import type { Receiver } from './receiver.ts';
 
 const receivers: MemberPort<Receiver> = {
   nameOf: ({ clientId }) => clientId,

@@ -1,11 +1,11 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { silentLogger } from '../../../../shared/log/logger.js';
-import { VirtualClock } from '../../../../test/kit/virtual-clock.js';
-import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { FeedbackRow, FeedbackSettlement } from '../../store/log-and-feedback-rows.js';
-import { FeedbackDelivery, maxFailures } from './feedback-delivery.js';
-import type { Receiver } from './receiver.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { silentLogger } from '../../../../shared/log/logger.ts';
+import { VirtualClock } from '../../../../test/kit/virtual-clock.ts';
+import type { OwnedGroups } from '../queue/owned-groups.ts';
+import type { FeedbackRow, FeedbackSettlement } from '../../store/log-and-feedback-rows.ts';
+import { FeedbackDelivery, maxFailures } from './feedback-delivery.ts';
+import type { Receiver } from './receiver.ts';
 
 const row = (seq: number): FeedbackRow => ({
   type: 'mail',

@@ -1,12 +1,12 @@
-import type { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { Logger } from '../../../../shared/log/logger.js';
-import { backoffMs } from '../../../../shared/time/backoff.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import { Pacer } from '../../../../shared/time/pacer.js';
-import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { FeedbackRow, FeedbackSettlement } from '../../store/log-and-feedback-rows.js';
-import type { QueueStore } from '../../store/queue-store.js';
-import type { Receiver } from './receiver.js';
+import type { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { Logger } from '../../../../shared/log/logger.ts';
+import { backoffMs } from '../../../../shared/time/backoff.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import { Pacer } from '../../../../shared/time/pacer.ts';
+import type { OwnedGroups } from '../queue/owned-groups.ts';
+import type { FeedbackRow, FeedbackSettlement } from '../../store/log-and-feedback-rows.ts';
+import type { QueueStore } from '../../store/queue-store.ts';
+import type { Receiver } from './receiver.ts';
 
 /** Rows of one group that are read ahead. */
 const readAhead = 500;

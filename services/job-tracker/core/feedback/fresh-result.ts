@@ -1,9 +1,9 @@
 /** Builds the owed result of a run from memory, so that it need not be read back from the store. */
-import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import { isSchedule } from '../../../../shared/job/check-schedule.js';
-import type { Execution } from '../queue/owned-groups.js';
-import type { FeedbackRow } from '../../store/log-and-feedback-rows.js';
-import type { Finish } from '../../store/transitions.js';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { isSchedule } from '../../../../shared/job/check-schedule.ts';
+import type { Execution } from '../queue/owned-groups.ts';
+import type { FeedbackRow } from '../../store/log-and-feedback-rows.ts';
+import type { Finish } from '../../store/transitions.ts';
 
 /** Returns the task of a job whose result can be built from memory: no part, and no run of a schedule. */
 export function resultTaskOf(bytes: Buffer): string | undefined {

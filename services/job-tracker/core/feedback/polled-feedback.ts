@@ -1,14 +1,14 @@
-import { toLtsError } from '../../../../shared/errors/lts-error.js';
-import type { ReceivedOf } from '../../../../shared/grpc/methods.js';
-import { whole } from '../../../../shared/job/field-checks.js';
-import { groupCheck } from '../../../../shared/job/job-names.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { Ownership } from '../ownership/ownership.js';
-import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { FeedbackRow } from '../../store/log-and-feedback-rows.js';
-import type { QueueStore } from '../../store/queue-store.js';
-import { ackFeedback } from './ack-feedback.js';
-import { maxFailures } from './feedback-delivery.js';
+import { toLtsError } from '../../../../shared/errors/lts-error.ts';
+import type { ReceivedOf } from '../../../../shared/grpc/methods.ts';
+import { whole } from '../../../../shared/job/field-checks.ts';
+import { groupCheck } from '../../../../shared/job/job-names.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { Ownership } from '../ownership/ownership.ts';
+import type { OwnedGroups } from '../queue/owned-groups.ts';
+import type { FeedbackRow } from '../../store/log-and-feedback-rows.ts';
+import type { QueueStore } from '../../store/queue-store.ts';
+import { ackFeedback } from './ack-feedback.ts';
+import { maxFailures } from './feedback-delivery.ts';
 
 export interface PollDeps {
   store: QueueStore;

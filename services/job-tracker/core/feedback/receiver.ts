@@ -1,6 +1,6 @@
-import type { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { GroupMaster } from '../../../../shared/grpc/generated/lts/v1/GroupMaster.js';
-import type { FeedbackRow } from '../../store/log-and-feedback-rows.js';
+import type { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { GroupMaster } from '../../../../shared/grpc/generated/lts/v1/GroupMaster.ts';
+import type { FeedbackRow } from '../../store/log-and-feedback-rows.ts';
 
 /** A connected JobClient that takes results. */
 export interface Receiver {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { type Logger, silentLogger } from '../../../../shared/log/logger.js';
-import { VirtualClock } from '../../../../test/kit/virtual-clock.js';
-import { UnclaimedFeedback } from './unclaimed-feedback.js';
+import { type Logger, silentLogger } from '../../../../shared/log/logger.ts';
+import { VirtualClock } from '../../../../test/kit/virtual-clock.ts';
+import { UnclaimedFeedback } from './unclaimed-feedback.ts';
 
 const minute = 60_000;
 

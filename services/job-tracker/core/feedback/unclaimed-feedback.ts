@@ -1,7 +1,7 @@
-import type { Logger } from '../../../../shared/log/logger.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { WithStatus } from '../../store/status-store.js';
-import type { FeedbackDelivery } from './feedback-delivery.js';
+import type { Logger } from '../../../../shared/log/logger.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { WithStatus } from '../../store/status-store.ts';
+import type { FeedbackDelivery } from './feedback-delivery.ts';
 
 /** Time without a receiver after which a group is reported, in milliseconds. */
 const toleratedMs = 300_000;

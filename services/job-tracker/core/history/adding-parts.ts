@@ -1,10 +1,10 @@
 /* Reviews reruns of parts and shards that have added parts. Those belong to the run, and only their adder can add them again. */
-import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import { contentHashOf } from '../../../../shared/workflow/part-content.js';
-import { obstacle, type PlanRow, remark } from '../../../../shared/rerun/plan.js';
-import { withRepeated } from '../../store/find-runs.js';
-import type { InstanceRow, PartOutline, WithStatus } from '../../store/status-store.js';
-import { partOutlines, withJobs } from '../queue/part-pages.js';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { contentHashOf } from '../../../../shared/workflow/part-content.ts';
+import { obstacle, type PlanRow, remark } from '../../../../shared/rerun/plan.ts';
+import { withRepeated } from '../../store/find-runs.ts';
+import type { InstanceRow, PartOutline, WithStatus } from '../../store/status-store.ts';
+import { partOutlines, withJobs } from '../queue/part-pages.ts';
 
 type Store = WithStatus<'findInstance' | 'findJobs' | 'listPartOutlines'>;
 

@@ -1,9 +1,9 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import { hasSavedSteps, readJournal } from '../../../../shared/workflow/journal.js';
-import { withRepeated, withReruns } from '../../store/find-runs.js';
-import { findPart } from '../queue/find-part.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { hasSavedSteps, readJournal } from '../../../../shared/workflow/journal.ts';
+import { withRepeated, withReruns } from '../../store/find-runs.ts';
+import { findPart } from '../queue/find-part.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 
 /**
  * Checks a part that a rerun adds under the same name with other content, so that it starts over. Returns a warning if it

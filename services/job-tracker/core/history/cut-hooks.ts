@@ -2,10 +2,10 @@
  * Finds out whether an ended at-most-once run with shards may have been cut off in a hook. Its next attempt would decide
  * that (`task-tracker/shards/lost-hooks.ts`), but none comes after a cancel, or if the schedule is deleted.
  */
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { numberForm } from '../../../../shared/workflow/part-id.js';
-import type { AttemptRow, InstanceRow, WithStatus } from '../../store/status-store.js';
-import { partPages } from '../queue/part-pages.js';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { numberForm } from '../../../../shared/workflow/part-id.ts';
+import type { AttemptRow, InstanceRow, WithStatus } from '../../store/status-store.ts';
+import { partPages } from '../queue/part-pages.ts';
 
 /** Whether an attempt may have been stopped inside the code of a user. */
 export function isCut({ outcome, endCause, startedAt }: AttemptRow): boolean {

@@ -1,10 +1,10 @@
 /* Decides whether a rerun still needs a run of its chain that the retention has deleted. */
-import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import { earlierRunGone, maxRepeats } from '../../../../shared/job/repeats.js';
-import { isForDeletedRun } from '../../../../shared/job/ends/end-cause.js';
-import { withRepeated } from '../../store/find-runs.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import { RefusedWork } from './refused-work.js';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { earlierRunGone, maxRepeats } from '../../../../shared/job/repeats.ts';
+import { isForDeletedRun } from '../../../../shared/job/ends/end-cause.ts';
+import { withRepeated } from '../../store/find-runs.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import { RefusedWork } from './refused-work.ts';
 
 type Store = WithStatus<'findInstance' | 'listAttempts'>;
 

@@ -1,14 +1,14 @@
-import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import { isForDeletedRun } from '../../../../shared/job/ends/end-cause.js';
-import { elsewhereId } from '../../../../shared/workflow/elsewhere-id.js';
-import { hasSavedSteps } from '../../../../shared/workflow/journal.js';
-import { proxiedStep, taskOfStep } from '../../../../shared/workflow/step-elsewhere.js';
-import { withRepeated, withReruns } from '../../store/find-runs.js';
-import { isFinal } from '../../store/instance-state.js';
-import { rerunIdOf } from '../../store/rerun-id.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import { isCut, mayHaveCutHook } from './cut-hooks.js';
-import { hasParts, partPages } from '../queue/part-pages.js';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { isForDeletedRun } from '../../../../shared/job/ends/end-cause.ts';
+import { elsewhereId } from '../../../../shared/workflow/elsewhere-id.ts';
+import { hasSavedSteps } from '../../../../shared/workflow/journal.ts';
+import { proxiedStep, taskOfStep } from '../../../../shared/workflow/step-elsewhere.ts';
+import { withRepeated, withReruns } from '../../store/find-runs.ts';
+import { isFinal } from '../../store/instance-state.ts';
+import { rerunIdOf } from '../../store/rerun-id.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import { isCut, mayHaveCutHook } from './cut-hooks.ts';
+import { hasParts, partPages } from '../queue/part-pages.ts';
 
 export type ObstacleStore = WithStatus<
   'findInstance' | 'listByIds' | 'findJobs' | 'listAttempts' | 'findStates' | 'listPartOutlines' | 'listChunks'

@@ -1,6 +1,6 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { ObstacleStore } from './done-work.js';
-import { forward } from '../../store/common/facets.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { ObstacleStore } from './done-work.ts';
+import { forward } from '../../store/common/facets.ts';
 
 type Status = ObstacleStore['status'];
 

@@ -1,11 +1,11 @@
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { isForDeletedRun } from '../../../../shared/job/ends/end-cause.js';
-import { builtInTypes } from '../../../../shared/job/built-in-jobs.js';
-import { findOwedParts, type OwedStore } from './owed-parts.js';
-import { withRepeated } from '../../store/find-runs.js';
-import type { Inherited } from '../../store/queue-rows.js';
-import type { RunState } from '../../store/run-state-store.js';
-import type { InstanceRow } from '../../store/status-store.js';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { isForDeletedRun } from '../../../../shared/job/ends/end-cause.ts';
+import { builtInTypes } from '../../../../shared/job/built-in-jobs.ts';
+import { findOwedParts, type OwedStore } from './owed-parts.ts';
+import { withRepeated } from '../../store/find-runs.ts';
+import type { Inherited } from '../../store/queue-rows.ts';
+import type { RunState } from '../../store/run-state-store.ts';
+import type { InstanceRow } from '../../store/status-store.ts';
 
 /**
  * Returns what a rerun must remember of the runs that it repeats. Undefined if it does not need them.

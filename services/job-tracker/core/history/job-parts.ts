@@ -1,15 +1,15 @@
 /* What a part that is a job of its own takes over in a rerun. Its name identifies it, and it goes on as a step does. */
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { readGivenFields } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { batchOf } from '../../../../shared/workflow/batches.js';
-import { requireSameBatch } from '../queue/find-part.js';
-import { withReruns } from '../../store/find-runs.js';
-import type { InstanceRow } from '../../store/status-store.js';
-import { mayHaveDoneWork, type ObstacleStore, runElsewhere } from './done-work.js';
-import { inheritedBy } from './inherited.js';
-import type { Findings } from './known-result.js';
-import { repeatedState } from './repeated-state.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { readGivenFields } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { batchOf } from '../../../../shared/workflow/batches.ts';
+import { requireSameBatch } from '../queue/find-part.ts';
+import { withReruns } from '../../store/find-runs.ts';
+import type { InstanceRow } from '../../store/status-store.ts';
+import { mayHaveDoneWork, type ObstacleStore, runElsewhere } from './done-work.ts';
+import { inheritedBy } from './inherited.ts';
+import type { Findings } from './known-result.ts';
+import { repeatedState } from './repeated-state.ts';
 
 /**
  * Returns the result of the earlier part, or else the link by which the new one keeps its steps and its own parts. Throws

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { asPartOf, encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import { newId } from '../../../../shared/ids.js';
-import { readJob } from '../../../../shared/job/read-job.js';
-import type { InstanceRow, InstanceTarget } from '../../store/status-store.js';
-import { KnownResults } from './known-result.js';
-import { partIdOf } from '../../../../shared/workflow/part-id.js';
+import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { asPartOf, encodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { newId } from '../../../../shared/ids.ts';
+import { readJob } from '../../../../shared/job/read-job.ts';
+import type { InstanceRow, InstanceTarget } from '../../store/status-store.ts';
+import { KnownResults } from './known-result.ts';
+import { partIdOf } from '../../../../shared/workflow/part-id.ts';
 
 const run = newId();
 const part: Job = {

@@ -1,10 +1,10 @@
-import type { LogLine__Output } from '../../../../shared/grpc/generated/lts/v1/LogLine.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import { earlierRunGone } from '../../../../shared/job/repeats.js';
-import type { AttemptEnd } from '../../store/transitions.js';
-import { findOwedParts, type OwedPart, type OwedParts, type OwedStore } from './owed-parts.js';
-import type { Execution } from '../queue/owned-groups.js';
-import { withRepeated } from '../../store/find-runs.js';
+import type { LogLine__Output } from '../../../../shared/grpc/generated/lts/v1/LogLine.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import { earlierRunGone } from '../../../../shared/job/repeats.ts';
+import type { AttemptEnd } from '../../store/transitions.ts';
+import { findOwedParts, type OwedPart, type OwedParts, type OwedStore } from './owed-parts.ts';
+import type { Execution } from '../queue/owned-groups.ts';
+import { withRepeated } from '../../store/find-runs.ts';
 
 const maxNames = 100;
 const byId = '"lts job retry ID" unless another part has done its work';

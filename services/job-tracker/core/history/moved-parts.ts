@@ -1,13 +1,13 @@
 /* Relates a part of a rerun to the positions of an earlier run, whose runner may have had another list. */
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { hasSavedSteps } from '../../../../shared/workflow/journal.js';
-import { contentHashOf } from '../../../../shared/workflow/part-content.js';
-import { nameAt, type PartPositions, placeOf } from './part-positions.js';
-import { withReruns } from '../../store/find-runs.js';
-import { findPart } from '../queue/find-part.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { hasSavedSteps } from '../../../../shared/workflow/journal.ts';
+import { contentHashOf } from '../../../../shared/workflow/part-content.ts';
+import { nameAt, type PartPositions, placeOf } from './part-positions.ts';
+import { withReruns } from '../../store/find-runs.ts';
+import { findPart } from '../queue/find-part.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 
 type Store = WithStatus<'findInstance'>;
 

@@ -8,19 +8,19 @@
  * The retention may delete the earlier runs before a rerun ends. So the rerun gets the keys of their half-done parts when
  * it is admitted (`Inherited`), and those stand in for a deleted run.
  */
-import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import { lacksDeletedParts } from '../../../../shared/job/ends/end-cause.js';
-import { lastWaitNumber } from '../../../../shared/job/repeats.js';
-import { runStates } from '../../../../shared/job/run-states.js';
-import { batchOf, isJobPart } from '../../../../shared/workflow/batches.js';
-import { hasSavedSteps } from '../../../../shared/workflow/journal.js';
-import { contentHashOf } from '../../../../shared/workflow/part-content.js';
-import { withReruns } from '../../store/find-runs.js';
-import { possiblePartIds } from '../../../../shared/workflow/part-id.js';
-import type { PartKey } from '../../store/queue-rows.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import { partPages, someHasParts, withJobs } from '../queue/part-pages.js';
-import { PartPositions, placeOf, TooManyParts } from './part-positions.js';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { lacksDeletedParts } from '../../../../shared/job/ends/end-cause.ts';
+import { lastWaitNumber } from '../../../../shared/job/repeats.ts';
+import { runStates } from '../../../../shared/job/run-states.ts';
+import { batchOf, isJobPart } from '../../../../shared/workflow/batches.ts';
+import { hasSavedSteps } from '../../../../shared/workflow/journal.ts';
+import { contentHashOf } from '../../../../shared/workflow/part-content.ts';
+import { withReruns } from '../../store/find-runs.ts';
+import { possiblePartIds } from '../../../../shared/workflow/part-id.ts';
+import type { PartKey } from '../../store/queue-rows.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import { partPages, someHasParts, withJobs } from '../queue/part-pages.ts';
+import { PartPositions, placeOf, TooManyParts } from './part-positions.ts';
 
 export type OwedStore = WithStatus<'findInstance' | 'listByIds' | 'findJobs' | 'findStates'>;
 

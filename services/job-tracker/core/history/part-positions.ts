@@ -6,14 +6,14 @@
  * none exceeds the number of siblings. They may still be ids, so a part takes over the work of another position only if its
  * own worker has said so (core/history/moved-parts.ts).
  */
-import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import { contentHashOf } from '../../../../shared/workflow/part-content.js';
-import { possiblePartIds } from '../../../../shared/workflow/part-id.js';
-import { batchOf } from '../../../../shared/workflow/batches.js';
-import type { PartKey } from '../../store/queue-rows.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import { partsWithJobs } from '../queue/part-pages.js';
-import { findPart } from '../queue/find-part.js';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { contentHashOf } from '../../../../shared/workflow/part-content.ts';
+import { possiblePartIds } from '../../../../shared/workflow/part-id.ts';
+import { batchOf } from '../../../../shared/workflow/batches.ts';
+import type { PartKey } from '../../store/queue-rows.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import { partsWithJobs } from '../queue/part-pages.ts';
+import { findPart } from '../queue/find-part.ts';
 
 /** The parts that one adder has named by their positions. */
 export interface Siblings {

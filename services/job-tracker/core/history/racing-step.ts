@@ -1,10 +1,10 @@
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { RefusedWork } from './refused-work.js';
-import { isId, timeOfId } from '../../../../shared/ids.js';
-import { runNamedIn } from '../../../../shared/workflow/step-elsewhere.js';
-import { areRerunAlone, type ObstacleStore } from './done-work.js';
-import { runsAround } from '../queue/runs-around.js';
-import { withReruns } from '../../store/find-runs.js';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { RefusedWork } from './refused-work.ts';
+import { isId, timeOfId } from '../../../../shared/ids.ts';
+import { runNamedIn } from '../../../../shared/workflow/step-elsewhere.ts';
+import { areRerunAlone, type ObstacleStore } from './done-work.ts';
+import { runsAround } from '../queue/runs-around.ts';
+import { withReruns } from '../../store/find-runs.ts';
 
 /** Time within which two trackers may accept reruns without seeing each other's. A later one was forced. */
 const concurrentMs = 10_000;

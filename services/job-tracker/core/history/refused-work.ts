@@ -1,5 +1,5 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { EndCause } from '../../../../shared/job/ends/end-cause.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { EndCause } from '../../../../shared/job/ends/end-cause.ts';
 
 /** The refusal of a part or step of a rerun, with the cause that its attempt reports if it fails. */
 export class RefusedWork extends LtsError {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { VirtualClock } from '../../../../test/kit/virtual-clock.js';
-import { RepairLocks } from './repair-locks.js';
+import { VirtualClock } from '../../../../test/kit/virtual-clock.ts';
+import { RepairLocks } from './repair-locks.ts';
 
 /** Returns the starts of holders that each fail after 10 ms. A list is a filter that locks these tasks in turn. */
 async function startsOf(...holders: (string | string[])[]): Promise<number[]> {

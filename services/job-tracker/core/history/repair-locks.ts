@@ -3,7 +3,7 @@
  * same time would both find it open, so each holds the lock of its task from the read to the commit. Steps, shards and
  * parts use the lock of their outermost run. The locks are not reentrant.
  */
-import type { InstanceRow } from '../../store/status-store.js';
+import type { InstanceRow } from '../../store/status-store.ts';
 
 type Task = Pick<InstanceRow, 'nodeGroup' | 'taskId'>;
 

@@ -1,13 +1,13 @@
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { chunkBytesOf } from '../queue/stored-journal.js';
-import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import { builtInTypes } from '../../../../shared/job/built-in-jobs.js';
-import { batchOf } from '../../../../shared/workflow/batches.js';
-import { hasParts, partPages } from '../queue/part-pages.js';
-import type { Inherited, RunPolicy } from '../../store/queue-rows.js';
-import type { RunState } from '../../store/run-state-store.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import { withMarks } from '../../store/run-marks.js';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { chunkBytesOf } from '../queue/stored-journal.ts';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { builtInTypes } from '../../../../shared/job/built-in-jobs.ts';
+import { batchOf } from '../../../../shared/workflow/batches.ts';
+import { hasParts, partPages } from '../queue/part-pages.ts';
+import type { Inherited, RunPolicy } from '../../store/queue-rows.ts';
+import type { RunState } from '../../store/run-state-store.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import { withMarks } from '../../store/run-marks.ts';
 
 type Repeating = Pick<Job__Output, 'repeats' | 'node_group' | 'rerun' | 'payload'> &
   Partial<Pick<Job__Output, 'root_run'>>;

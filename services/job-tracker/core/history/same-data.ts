@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import { dataHashOf, isErasedJob } from '../../store/common/erased-job.js';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { dataHashOf, isErasedJob } from '../../store/common/erased-job.ts';
 
 /** Whether two stored jobs have the same payload and parameters. A run with others may do only part of a period's work. */
 export function haveSameData(first: Buffer | undefined, second: Buffer | undefined): boolean {

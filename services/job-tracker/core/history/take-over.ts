@@ -1,6 +1,6 @@
-import type { Admit } from '../../store/transitions.js';
-import type { Findings } from './known-result.js';
-import { policyOfRerun } from './repeated-state.js';
+import type { Admit } from '../../store/transitions.ts';
+import type { Findings } from './known-result.ts';
+import { policyOfRerun } from './repeated-state.ts';
 
 /** Gives a job what it takes over from the runs that it repeats. */
 export function takeOver(admit: Admit, { known, inherited }: Findings): void {

@@ -2,13 +2,13 @@
  * A rerun of a whole run starts without the saved work of that run. If it was a mistake, and has ended before it did any
  * work, the first run can still be finished: `only_failed` of the first run then makes the rerun of the second.
  */
-import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import { timeOfId } from '../../../../shared/ids.js';
-import { mayHaveDoneWork, type ObstacleStore } from './done-work.js';
-import { haveSameData } from './same-data.js';
-import { runPages } from '../../store/find-runs.js';
-import { rerunIdOf } from '../../store/rerun-id.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { timeOfId } from '../../../../shared/ids.ts';
+import { mayHaveDoneWork, type ObstacleStore } from './done-work.ts';
+import { haveSameData } from './same-data.ts';
+import { runPages } from '../../store/find-runs.ts';
+import { rerunIdOf } from '../../store/rerun-id.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 
 /** Whether a rerun has dropped the saved work of a run, and has ended without any of its own. Both have their jobs. */
 export async function hasDroppedWork(store: ObstacleStore, run: InstanceRow, rerun: InstanceRow): Promise<boolean> {

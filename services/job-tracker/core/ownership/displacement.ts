@@ -1,4 +1,4 @@
-import type { Clock } from '../../../../shared/time/clock.js';
+import type { Clock } from '../../../../shared/time/clock.ts';
 
 /** The facts that decide whether a holder may be displaced. */
 export interface DisplacementDeps {

@@ -1,9 +1,9 @@
-import type { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { Logger } from '../../../../shared/log/logger.js';
-import type { DisplacementDeps } from './displacement.js';
-import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { HeldEpoch, OwnerIdentity, QueueStore } from '../../store/queue-store.js';
-import type { LoadedSchedules } from '../../store/schedule-store.js';
+import type { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { Logger } from '../../../../shared/log/logger.ts';
+import type { DisplacementDeps } from './displacement.ts';
+import type { OwnedGroups } from '../queue/owned-groups.ts';
+import type { HeldEpoch, OwnerIdentity, QueueStore } from '../../store/queue-store.ts';
+import type { LoadedSchedules } from '../../store/schedule-store.ts';
 
 /** A component of the tracker that works on the owned partitions. */
 export interface PartitionListener {

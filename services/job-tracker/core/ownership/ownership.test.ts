@@ -1,12 +1,12 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { type Logger, silentLogger } from '../../../../shared/log/logger.js';
-import { partitionOf } from '../../../../shared/partition.js';
-import { VirtualClock } from '../../../../test/kit/virtual-clock.js';
-import { extendTask, type PolledDeps } from '../complete/polled-attempts.js';
-import { OwnedGroups } from '../queue/owned-groups.js';
-import type { HeldEpoch, LoadedPartition, OwnerIdentity, QueueStore, StoredOwner } from '../../store/queue-store.js';
-import { Ownership } from './ownership.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { type Logger, silentLogger } from '../../../../shared/log/logger.ts';
+import { partitionOf } from '../../../../shared/partition.ts';
+import { VirtualClock } from '../../../../test/kit/virtual-clock.ts';
+import { extendTask, type PolledDeps } from '../complete/polled-attempts.ts';
+import { OwnedGroups } from '../queue/owned-groups.ts';
+import type { HeldEpoch, LoadedPartition, OwnerIdentity, QueueStore, StoredOwner } from '../../store/queue-store.ts';
+import { Ownership } from './ownership.ts';
 
 const displaceAfterMs = 3_000;
 

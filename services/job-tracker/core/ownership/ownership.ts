@@ -1,16 +1,16 @@
-import { LtsError, toLtsError } from '../../../../shared/errors/lts-error.js';
-import type { Reason } from '../../../../shared/errors/reasons.js';
-import type { Logger } from '../../../../shared/log/logger.js';
-import { formatRanges } from '../../../../shared/ranges.js';
-import { backoffMs } from '../../../../shared/time/backoff.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import { withDeadline } from '../../../../shared/time/deadline.js';
-import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { HeldEpoch, LoadedPartition, OwnerIdentity, QueueStore, StoreIdentity } from '../../store/queue-store.js';
-import { Displacement } from './displacement.js';
-import type { OwnershipDeps } from './ownership-ports.js';
-import { LogThrottle } from '../../../../shared/log/log-throttle.js';
-import { RunningTakeovers } from './running-takeovers.js';
+import { LtsError, toLtsError } from '../../../../shared/errors/lts-error.ts';
+import type { Reason } from '../../../../shared/errors/reasons.ts';
+import type { Logger } from '../../../../shared/log/logger.ts';
+import { formatRanges } from '../../../../shared/ranges.ts';
+import { backoffMs } from '../../../../shared/time/backoff.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import { withDeadline } from '../../../../shared/time/deadline.ts';
+import type { OwnedGroups } from '../queue/owned-groups.ts';
+import type { HeldEpoch, LoadedPartition, OwnerIdentity, QueueStore, StoreIdentity } from '../../store/queue-store.ts';
+import { Displacement } from './displacement.ts';
+import type { OwnershipDeps } from './ownership-ports.ts';
+import { LogThrottle } from '../../../../shared/log/log-throttle.ts';
+import { RunningTakeovers } from './running-takeovers.ts';
 
 /** Errors of a store that a retry does not fix. */
 const permanentErrors: ReadonlySet<Reason> = new Set([

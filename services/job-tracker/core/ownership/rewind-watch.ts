@@ -1,11 +1,11 @@
-import { messageOf } from '../../../../shared/errors/lts-error.js';
-import type { KnownEpoch__Output } from '../../../../shared/grpc/generated/lts/v1/KnownEpoch.js';
-import { LogThrottle } from '../../../../shared/log/log-throttle.js';
-import type { Logger } from '../../../../shared/log/logger.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { CatalogRow } from '../../store/catalog/catalog-store.js';
-import type { HeldEpoch, QueueStore } from '../../store/queue-store.js';
+import { messageOf } from '../../../../shared/errors/lts-error.ts';
+import type { KnownEpoch__Output } from '../../../../shared/grpc/generated/lts/v1/KnownEpoch.ts';
+import { LogThrottle } from '../../../../shared/log/log-throttle.ts';
+import type { Logger } from '../../../../shared/log/logger.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { OwnedGroups } from '../queue/owned-groups.ts';
+import type { CatalogRow } from '../../store/catalog/catalog-store.ts';
+import type { HeldEpoch, QueueStore } from '../../store/queue-store.ts';
 import {
   afterRewind,
   type Discontinuity,
@@ -15,7 +15,7 @@ import {
   type RewindEvent,
   type RewindRecord,
   rewindRecordOf,
-} from '../../store/rewinds.js';
+} from '../../store/rewinds.ts';
 
 export interface RewindWatchDeps {
   store: Pick<QueueStore, 'catalog' | 'continuity' | 'owners' | 'fenced' | 'raiseEpochs'>;

@@ -1,5 +1,5 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { GroupQueue } from './owned-groups.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { GroupQueue } from './owned-groups.ts';
 
 /**
  * Limits how many jobs of a group may wait. The limit of the group counts before that of the tracker. A full backlog

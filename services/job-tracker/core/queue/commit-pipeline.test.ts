@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { systemClock } from '../../../../shared/time/clock.js';
-import { settle } from '../../../../test/kit/virtual-clock.js';
-import { CommitPipeline } from './commit-pipeline.js';
-import { CommitFailed } from '../../store/commit-failed.js';
-import type { CommitBatch, QueueStore } from '../../store/queue-store.js';
-import type { Outcome, Transition } from '../../store/transitions.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
+import { settle } from '../../../../test/kit/virtual-clock.ts';
+import { CommitPipeline } from './commit-pipeline.ts';
+import { CommitFailed } from '../../store/commit-failed.ts';
+import type { CommitBatch, QueueStore } from '../../store/queue-store.ts';
+import type { Outcome, Transition } from '../../store/transitions.ts';
 
 const promote = (partition: number, limit = 1): Transition => ({ kind: 'promote', partition, now: 0, limit });
 

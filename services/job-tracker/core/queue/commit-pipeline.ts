@@ -1,11 +1,11 @@
-import type { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import { Histogram } from '../../../../shared/metrics/histogram.js';
-import { type Bundle, FairQueue, type Queued } from './fair-queue.js';
-import { withoutUnfairStarts } from './keyed-starts.js';
-import { CommitFailed } from '../../store/commit-failed.js';
-import type { HeldEpoch, QueueStore } from '../../store/queue-store.js';
-import type { Outcome, OutcomeOf, Promote, Transition } from '../../store/transitions.js';
+import type { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import { Histogram } from '../../../../shared/metrics/histogram.ts';
+import { type Bundle, FairQueue, type Queued } from './fair-queue.ts';
+import { withoutUnfairStarts } from './keyed-starts.ts';
+import { CommitFailed } from '../../store/commit-failed.ts';
+import type { HeldEpoch, QueueStore } from '../../store/queue-store.ts';
+import type { Outcome, OutcomeOf, Promote, Transition } from '../../store/transitions.ts';
 
 /** Called once, with the outcome or with the error that kept the transition from the store. */
 export type Settle<T extends Transition> = (

@@ -1,7 +1,7 @@
-import { formatSize } from '../../../../shared/config/kinds.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { Logger } from '../../../../shared/log/logger.js';
-import type { StoreHealth } from '../../store/store-health.js';
+import { formatSize } from '../../../../shared/config/kinds.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { Logger } from '../../../../shared/log/logger.ts';
+import type { StoreHealth } from '../../store/store-health.ts';
 
 /**
  * Refuses new jobs before the disk of the store is full, so that accepted jobs can still run and end. A full disk would

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { followCommits } from '../../../../test/kit/follow-commits.js';
-import { VirtualClock } from '../../../../test/kit/virtual-clock.js';
-import type { CommitPipeline } from './commit-pipeline.js';
-import { OwnedGroups } from './owned-groups.js';
-import type { Promote } from '../../store/transitions.js';
-import { DueTimer } from './due-timer.js';
+import { followCommits } from '../../../../test/kit/follow-commits.ts';
+import { VirtualClock } from '../../../../test/kit/virtual-clock.ts';
+import type { CommitPipeline } from './commit-pipeline.ts';
+import { OwnedGroups } from './owned-groups.ts';
+import type { Promote } from '../../store/transitions.ts';
+import { DueTimer } from './due-timer.ts';
 
 const hour = 3_600_000;
 

@@ -1,8 +1,8 @@
-import type { Clock, Timer } from '../../../../shared/time/clock.js';
-import type { Trailer, CommitPipeline } from './commit-pipeline.js';
-import type { FollowCommits } from './follow-commits.js';
-import type { GroupQueue, OwnedGroups } from './owned-groups.js';
-import type { Promote } from '../../store/transitions.js';
+import type { Clock, Timer } from '../../../../shared/time/clock.ts';
+import type { Trailer, CommitPipeline } from './commit-pipeline.ts';
+import type { FollowCommits } from './follow-commits.ts';
+import type { GroupQueue, OwnedGroups } from './owned-groups.ts';
+import type { Promote } from '../../store/transitions.ts';
 
 /** Maximum number of rows that one commit promotes. */
 const promoteAtOnce = 1_000;

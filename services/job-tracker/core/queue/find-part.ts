@@ -1,8 +1,8 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { batchOf, takenBy } from '../../../../shared/workflow/batches.js';
-import { repeatPart } from '../../../../shared/workflow/changed-steps.js';
-import { possiblePartIds } from '../../../../shared/workflow/part-id.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { batchOf, takenBy } from '../../../../shared/workflow/batches.ts';
+import { repeatPart } from '../../../../shared/workflow/changed-steps.ts';
+import { possiblePartIds } from '../../../../shared/workflow/part-id.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 
 /** Finds the part of a run by its name, whichever release has stored it. */
 export async function findPart(

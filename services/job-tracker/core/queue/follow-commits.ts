@@ -1,12 +1,12 @@
-import { builtInTypes } from '../../../../shared/job/built-in-jobs.js';
-import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import { timeOfId } from '../../../../shared/ids.js';
-import type { Reservation } from '../dispatch/reservation.js';
-import type { FinalState } from '../../store/instance-state.js';
-import type { Execution, GroupQueue, OwnedGroups } from './owned-groups.js';
-import { heldByKeyUntil, type HurryOutcome, type KeyHold, leavesHold } from '../../store/key-store.js';
-import { type ExecutingRow, type NewlyReady, type ReadyRow, smallJobBytes } from '../../store/queue-rows.js';
-import type { RunState } from '../../store/run-state-store.js';
+import { builtInTypes } from '../../../../shared/job/built-in-jobs.ts';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { timeOfId } from '../../../../shared/ids.ts';
+import type { Reservation } from '../dispatch/reservation.ts';
+import type { FinalState } from '../../store/instance-state.ts';
+import type { Execution, GroupQueue, OwnedGroups } from './owned-groups.ts';
+import { heldByKeyUntil, type HurryOutcome, type KeyHold, leavesHold } from '../../store/key-store.ts';
+import { type ExecutingRow, type NewlyReady, type ReadyRow, smallJobBytes } from '../../store/queue-rows.ts';
+import type { RunState } from '../../store/run-state-store.ts';
 import type {
   Admit,
   AdmitOutcome,
@@ -15,7 +15,7 @@ import type {
   FinishOutcome,
   Placement,
   PromoteOutcome,
-} from '../../store/transitions.js';
+} from '../../store/transitions.ts';
 
 /** How an attempt has ended, for the statistics. */
 export type EndName = 'succeeded' | 'failed' | 'lost' | 'cancelled' | 'retried';

@@ -1,10 +1,10 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { sized } from '../../../../test/kit/sized.js';
-import type { DemandsRead, FurtherSizes, RowsRead, SeekRead } from './further-rows.js';
-import type { ReadyChoice, ReadyKey, ReadyRow } from '../../store/queue-rows.js';
-import { compareReady, endOfOrder } from '../../store/ready-key.js';
-import { ReadySet } from './ready-set.js';
+import { sized } from '../../../../test/kit/sized.ts';
+import type { DemandsRead, FurtherSizes, RowsRead, SeekRead } from './further-rows.ts';
+import type { ReadyChoice, ReadyKey, ReadyRow } from '../../store/queue-rows.ts';
+import { compareReady, endOfOrder } from '../../store/ready-key.ts';
+import { ReadySet } from './ready-set.ts';
 
 const row = (seq: number, type: string, priority = 100, dueAt = 0): ReadyRow => ({
   seq,

@@ -1,7 +1,7 @@
-import type { ReadyChoice, ReadyDemands, ReadyKey, ReadyRow } from '../../store/queue-rows.js';
-import { compareReady, endOfOrder, justBefore, keyOf, startOfOrder } from '../../store/ready-key.js';
-import { ReadySegments, type Segment } from './ready-segments.js';
-import { demandOf, readDemand } from '../../store/demand.js';
+import type { ReadyChoice, ReadyDemands, ReadyKey, ReadyRow } from '../../store/queue-rows.ts';
+import { compareReady, endOfOrder, justBefore, keyOf, startOfOrder } from '../../store/ready-key.ts';
+import { ReadySegments, type Segment } from './ready-segments.ts';
+import { demandOf, readDemand } from '../../store/demand.ts';
 
 /** Maximum demands whose search position is remembered, besides those of free workers. */
 const maxTrackedDemands = 1_000;

@@ -1,5 +1,5 @@
-import { maxReadyPerKey } from '../../store/key-store.js';
-import type { Admit, Transition } from '../../store/transitions.js';
+import { maxReadyPerKey } from '../../store/key-store.ts';
+import type { Admit, Transition } from '../../store/transitions.ts';
 
 /**
  * Takes the slots away from the keyed admits of a commit where the turn of their key would start other jobs than the first

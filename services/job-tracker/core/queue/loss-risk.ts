@@ -1,5 +1,5 @@
-import { builtInTypes } from '../../../../shared/job/built-in-jobs.js';
-import type { RunPolicy } from '../../store/queue-rows.js';
+import { builtInTypes } from '../../../../shared/job/built-in-jobs.ts';
+import type { RunPolicy } from '../../store/queue-rows.ts';
 
 /**
  * The part that a run has in a crash of its worker.

@@ -1,4 +1,4 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
 
 /** Part of the refusal of an id that is older than what the store keeps. */
 export const unrecognised = 'so a repeat could not be recognised';

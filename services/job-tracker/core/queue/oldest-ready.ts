@@ -1,6 +1,6 @@
-import { compareReady } from '../../store/ready-key.js';
-import type { WithStatus } from '../../store/status-store.js';
-import type { GroupQueue, OwnedGroups } from './owned-groups.js';
+import { compareReady } from '../../store/ready-key.ts';
+import type { WithStatus } from '../../store/status-store.ts';
+import type { GroupQueue, OwnedGroups } from './owned-groups.ts';
 
 /** Maximum number of priorities that one read compares. Each costs two index lookups. */
 const maxPriorities = 1_000;

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { OwnedGroups } from './owned-groups.js';
+import { OwnedGroups } from './owned-groups.ts';
 
 const nothing = { executing: [], nextDueAt: undefined, schedules: { guarded: [], resting: [], left: [] } };
 

@@ -1,14 +1,14 @@
-import { fencesPerEpoch, partitionOf } from '../../../../shared/partition.js';
-import type { FurtherSizes } from './further-rows.js';
-import type { GroupLimits } from '../../store/group-limits.js';
-import type { KeyLimits } from '../../store/key-store.js';
-import type { ExecutingRow, ReadyKey } from '../../store/queue-rows.js';
-import type { HeldEpoch, LoadedPartition } from '../../store/queue-store.js';
-import { type RewindRecord, rewindRecordOf } from '../../store/rewinds.js';
-import { QueuedKeys } from './queued-keys.js';
-import { ReadySet } from './ready-set.js';
-import { RunningParts } from './running-parts.js';
-import { StartGate } from './start-gate.js';
+import { fencesPerEpoch, partitionOf } from '../../../../shared/partition.ts';
+import type { FurtherSizes } from './further-rows.ts';
+import type { GroupLimits } from '../../store/group-limits.ts';
+import type { KeyLimits } from '../../store/key-store.ts';
+import type { ExecutingRow, ReadyKey } from '../../store/queue-rows.ts';
+import type { HeldEpoch, LoadedPartition } from '../../store/queue-store.ts';
+import { type RewindRecord, rewindRecordOf } from '../../store/rewinds.ts';
+import { QueuedKeys } from './queued-keys.ts';
+import { ReadySet } from './ready-set.ts';
+import { RunningParts } from './running-parts.ts';
+import { StartGate } from './start-gate.ts';
 
 /** The queues of one node group, as its owner keeps them in memory. */
 export interface GroupQueue {

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { newId } from '../../../../shared/ids.js';
-import { partIdOf } from '../../../../shared/workflow/part-id.js';
-import type { IdPage, IdRange, InstanceRow } from '../../store/status-store.js';
-import { hasParts } from './part-pages.js';
+import { newId } from '../../../../shared/ids.ts';
+import { partIdOf } from '../../../../shared/workflow/part-id.ts';
+import type { IdPage, IdRange, InstanceRow } from '../../store/status-store.ts';
+import { hasParts } from './part-pages.ts';
 
 it('finds a failed part behind pages without any', async () => {
   const run = { id: newId(), nodeGroup: 'g' };

@@ -1,7 +1,7 @@
-import type { InstanceState } from '../../store/instance-state.js';
-import { partIds } from '../../../../shared/workflow/part-id.js';
-import type { IdPage, InstanceRow, PartOutline, WithStatus } from '../../store/status-store.js';
-import { partsTask } from '../../store/task-key.js';
+import type { InstanceState } from '../../store/instance-state.ts';
+import { partIds } from '../../../../shared/workflow/part-id.ts';
+import type { IdPage, InstanceRow, PartOutline, WithStatus } from '../../store/status-store.ts';
+import { partsTask } from '../../store/task-key.ts';
 
 /** Reads the parts of a run that are in these states, or all. A page without rows may have a next one. */
 export async function* partPages(

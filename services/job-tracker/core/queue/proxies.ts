@@ -1,11 +1,11 @@
 /** Reads along the link between the proxy of a step and its job in another group. */
-import { readGivenFields } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { isId } from '../../../../shared/ids.js';
-import { elsewhereId } from '../../../../shared/workflow/elsewhere-id.js';
-import { proxiedStep, runNamedIn } from '../../../../shared/workflow/step-elsewhere.js';
-import { findPart, partsNamed } from './find-part.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
+import { readGivenFields } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { isId } from '../../../../shared/ids.ts';
+import { elsewhereId } from '../../../../shared/workflow/elsewhere-id.ts';
+import { proxiedStep, runNamedIn } from '../../../../shared/workflow/step-elsewhere.ts';
+import { findPart, partsNamed } from './find-part.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 
 type Store = WithStatus<'findInstance'>;
 

@@ -1,7 +1,7 @@
-import type { ReadyRow } from '../../store/queue-rows.js';
-import { compareReady } from '../../store/ready-key.js';
-import { riskOf } from './loss-risk.js';
-import { demandOf } from '../../store/demand.js';
+import type { ReadyRow } from '../../store/queue-rows.ts';
+import { compareReady } from '../../store/ready-key.ts';
+import { riskOf } from './loss-risk.ts';
+import { demandOf } from '../../store/demand.ts';
 
 /** Maximum number of rows that a group sets aside. */
 const maxRows = 4_096;

@@ -1,5 +1,5 @@
-import type { ReadyDemands, ReadyKey } from '../../store/queue-rows.js';
-import { compareReady, endOfOrder, justBefore, keyOf, startOfOrder } from '../../store/ready-key.js';
+import type { ReadyDemands, ReadyKey } from '../../store/queue-rows.ts';
+import { compareReady, endOfOrder, justBefore, keyOf, startOfOrder } from '../../store/ready-key.ts';
 
 /** Size of a segment whose rows are unknown. */
 const unknownRows = Number.POSITIVE_INFINITY;

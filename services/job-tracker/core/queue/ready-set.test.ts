@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { ReadyRow } from '../../store/queue-rows.js';
-import { compareReady } from '../../store/ready-key.js';
-import { ReadySet } from './ready-set.js';
+import type { ReadyRow } from '../../store/queue-rows.ts';
+import { compareReady } from '../../store/ready-key.ts';
+import { ReadySet } from './ready-set.ts';
 
 const row = (seq: number, priority = 100, dueAt = 0, type = 'default'): ReadyRow => ({
   seq,

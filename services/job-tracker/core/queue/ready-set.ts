@@ -1,8 +1,8 @@
-import { FurtherRows, type FurtherSizes } from './further-rows.js';
-import { RowsAside } from './ready-aside.js';
-import type { ReadyKey, ReadyRow } from '../../store/queue-rows.js';
-import { compareReady, endOfOrder } from '../../store/ready-key.js';
-import { demandOf } from '../../store/demand.js';
+import { FurtherRows, type FurtherSizes } from './further-rows.ts';
+import { RowsAside } from './ready-aside.ts';
+import type { ReadyKey, ReadyRow } from '../../store/queue-rows.ts';
+import { compareReady, endOfOrder } from '../../store/ready-key.ts';
+import { demandOf } from '../../store/demand.ts';
 
 const never = (): boolean => false;
 

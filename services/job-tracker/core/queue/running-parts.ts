@@ -1,4 +1,4 @@
-import type { Execution } from './owned-groups.js';
+import type { Execution } from './owned-groups.ts';
 
 /** Counts the parts of each run that are on workers, and those of each origin in it. */
 export class RunningParts {

@@ -1,10 +1,10 @@
-import { readGivenFields } from '../../../../shared/grpc/codecs/job-codec.js';
-import { isId } from '../../../../shared/ids.js';
-import { withItemSteps } from '../../../../shared/workflow/step-items.js';
-import { findPart } from './find-part.js';
-import { jobOfProxy } from './proxies.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import { runNamedIn, taskOfStep } from '../../../../shared/workflow/step-elsewhere.js';
+import { readGivenFields } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { isId } from '../../../../shared/ids.ts';
+import { withItemSteps } from '../../../../shared/workflow/step-items.ts';
+import { findPart } from './find-part.ts';
+import { jobOfProxy } from './proxies.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import { runNamedIn, taskOfStep } from '../../../../shared/workflow/step-elsewhere.ts';
 
 /** Reads a run and the runs of which it is a part or a step, in any group, from the innermost one. */
 export async function runsAround(store: WithStatus<'findInstance'>, id: string): Promise<InstanceRow[]> {

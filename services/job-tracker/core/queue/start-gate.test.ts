@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { VirtualClock } from '../../../../test/kit/virtual-clock.js';
-import type { GroupLimits } from '../../store/group-limits.js';
-import { StartGate } from './start-gate.js';
+import { VirtualClock } from '../../../../test/kit/virtual-clock.ts';
+import type { GroupLimits } from '../../store/group-limits.ts';
+import { StartGate } from './start-gate.ts';
 
 function open(limits: GroupLimits): { gate: StartGate; clock: VirtualClock; startAll: (executing?: number) => number } {
   const [gate, clock] = [new StartGate(), new VirtualClock()];

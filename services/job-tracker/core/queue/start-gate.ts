@@ -1,5 +1,5 @@
-import type { Clock, Timer } from '../../../../shared/time/clock.js';
-import { burstOf, type GroupLimits } from '../../store/group-limits.js';
+import type { Clock, Timer } from '../../../../shared/time/clock.ts';
+import { burstOf, type GroupLimits } from '../../store/group-limits.ts';
 
 /** The limit that prevents starts of a group. */
 export type ReachedLimit = 'maxRunning' | 'startsPerSecond';

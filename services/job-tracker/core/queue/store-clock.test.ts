@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { VirtualClock } from '../../../../test/kit/virtual-clock.js';
-import type { StoreHealth } from '../../store/store-health.js';
-import { StoreClock } from './store-clock.js';
+import { VirtualClock } from '../../../../test/kit/virtual-clock.ts';
+import type { StoreHealth } from '../../store/store-health.ts';
+import { StoreClock } from './store-clock.ts';
 
 const hour = 3_600_000;
 

@@ -1,6 +1,6 @@
-import type { Clock, TestTime, Timer, TimerOptions } from '../../../../shared/time/clock.js';
-import type { QueueStore } from '../../store/queue-store.js';
-import type { StoreHealth } from '../../store/store-health.js';
+import type { Clock, TestTime, Timer, TimerOptions } from '../../../../shared/time/clock.ts';
+import type { QueueStore } from '../../store/queue-store.ts';
+import type { StoreHealth } from '../../store/store-health.ts';
 
 /** Difference from which a measurement counts as a jump. */
 const jumpMs = 1_000;

@@ -1,8 +1,8 @@
-import { maxStateBytes } from '../../../../shared/job/run-state.js';
-import { hasChunks, type Journal, readJournal } from '../../../../shared/workflow/journal.js';
-import { type ChunkedJournal, wholeJournal } from '../../../../shared/workflow/journal-chunks.js';
-import type { RunState } from '../../store/run-state-store.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
+import { maxStateBytes } from '../../../../shared/job/run-state.ts';
+import { hasChunks, type Journal, readJournal } from '../../../../shared/workflow/journal.ts';
+import { type ChunkedJournal, wholeJournal } from '../../../../shared/workflow/journal-chunks.ts';
+import type { RunState } from '../../store/run-state-store.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 
 type Store = WithStatus<'listChunks'>;
 type Run = Pick<InstanceRow, 'id' | 'runState'>;

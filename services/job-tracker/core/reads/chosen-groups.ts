@@ -1,7 +1,7 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { quoted } from '../../../../shared/errors/quoted.js';
-import { groupForm } from '../../../../shared/job/job-names.js';
-import type { GroupChoice } from '../../store/group-choice.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { quoted } from '../../../../shared/errors/quoted.ts';
+import { groupForm } from '../../../../shared/job/job-names.ts';
+import type { GroupChoice } from '../../store/group-choice.ts';
 
 const maxGroups = 1_000;
 /** A name that no group has. */

@@ -1,6 +1,6 @@
-import { readGivenFields } from '../../../../shared/grpc/codecs/job-codec.js';
-import { runNamedIn } from '../../../../shared/workflow/step-elsewhere.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
+import { readGivenFields } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { runNamedIn } from '../../../../shared/workflow/step-elsewhere.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 
 /** Returns the id of the run to which a step, shard or part belongs, also from another group. Undefined for an outermost run. */
 export async function enclosingRunOf(

@@ -1,8 +1,8 @@
-import { invalidField } from '../../../../shared/errors/lts-error.js';
-import { quoted } from '../../../../shared/errors/quoted.js';
-import type { RetryJobsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/RetryJobsRequest.js';
-import { isFinal, type FinalState } from '../../store/instance-state.js';
-import type { InstanceFilter } from '../../store/status-store.js';
+import { invalidField } from '../../../../shared/errors/lts-error.ts';
+import { quoted } from '../../../../shared/errors/quoted.ts';
+import type { RetryJobsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/RetryJobsRequest.ts';
+import { isFinal, type FinalState } from '../../store/instance-state.ts';
+import type { InstanceFilter } from '../../store/status-store.ts';
 
 /** Fields by which requests choose ended runs. */
 export type EndedRuns = Pick<

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { commonText } from '../../../../shared/problems/common-text.js';
-import { causeOf } from './failure-cause.js';
+import { commonText } from '../../../../shared/problems/common-text.ts';
+import { causeOf } from './failure-cause.ts';
 
 /** The message of a Python script that has printed a line and then failed. */
 const traceback = (printed: string, error: string): string =>

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
-import { commonText, failedPartOf, isBareCode } from '../../../../shared/problems/common-text.js';
-import type { InstanceRow } from '../../store/status-store.js';
+import { commonText, failedPartOf, isBareCode } from '../../../../shared/problems/common-text.ts';
+import type { InstanceRow } from '../../store/status-store.ts';
 
 /** Returns the id of the cause for which a run has failed. */
 export function causeOf({ state, message }: Pick<InstanceRow, 'state' | 'message'>): string {

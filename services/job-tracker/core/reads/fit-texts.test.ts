@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { fitText, textLimit } from './fit-texts.js';
+import { fitText, textLimit } from './fit-texts.ts';
 
 describe('fitText', () => {
   it('leaves a text that fits as it is', () => {

@@ -1,4 +1,4 @@
-import { capText } from '../../../../shared/text/cap-text.js';
+import { capText } from '../../../../shared/text/cap-text.ts';
 
 /** Maximum size of all texts in one reply, because a message may have 4 MiB. */
 const answerBytes = 2 * 1024 * 1024;

@@ -1,12 +1,12 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { readJob } from '../../../../shared/job/read-job.js';
-import { placementOf } from '../admit/placement-of.js';
-import { mayRun } from '../dispatch/choose-worker.js';
-import type { Worker } from '../dispatch/worker.js';
-import type { WorkerDirectory } from '../dispatch/worker-directory.js';
-import { findInstance, type FindDeps } from './find-instance.js';
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { PlacementRule } from '../../store/placement-rule.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { readJob } from '../../../../shared/job/read-job.ts';
+import { placementOf } from '../admit/placement-of.ts';
+import { mayRun } from '../dispatch/choose-worker.ts';
+import type { Worker } from '../dispatch/worker.ts';
+import type { WorkerDirectory } from '../dispatch/worker-directory.ts';
+import { findInstance, type FindDeps } from './find-instance.ts';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { PlacementRule } from '../../store/placement-rule.ts';
 
 /**
  * Returns the workers that may run the shards of an instance, including those that may reconnect, one for each node

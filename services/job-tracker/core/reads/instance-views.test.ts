@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import { GroupWorkers } from '../dispatch/group-workers.js';
-import { explain } from '../../operations/status/explain/explain.js';
-import { OwnedGroups } from '../queue/owned-groups.js';
-import { heldUntil } from '../../store/schedule-store.js';
-import type { InstanceRow } from '../../store/status-store.js';
-import { dueOf } from '../../store/waits-for.js';
-import { toInstance } from './instance-views.js';
+import { encodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { GroupWorkers } from '../dispatch/group-workers.ts';
+import { explain } from '../../operations/status/explain/explain.ts';
+import { OwnedGroups } from '../queue/owned-groups.ts';
+import { heldUntil } from '../../store/schedule-store.ts';
+import type { InstanceRow } from '../../store/status-store.ts';
+import { dueOf } from '../../store/waits-for.ts';
+import { toInstance } from './instance-views.ts';
 
 const scheduledAt = 1_700_000_000_000;
 const run: InstanceRow = {

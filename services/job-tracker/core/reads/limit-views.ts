@@ -1,15 +1,15 @@
-import { invalidField, LtsError } from '../../../../shared/errors/lts-error.js';
-import { quoted } from '../../../../shared/errors/quoted.js';
-import type { GroupLimits as GroupLimitsView } from '../../../../shared/grpc/generated/lts/v1/GroupLimits.js';
-import type { KeyLimits as KeyLimitsView } from '../../../../shared/grpc/generated/lts/v1/KeyLimits.js';
-import type { SetGroupLimitsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/SetGroupLimitsRequest.js';
-import type { SetKeyLimitsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/SetKeyLimitsRequest.js';
-import { groupCheck, groupForm, requiredKeyCheck } from '../../../../shared/job/job-names.js';
-import { type FieldCheck, whole } from '../../../../shared/job/field-checks.js';
-import { groupLimitChecks, keyLimitChecks, noLimit } from '../../../../shared/job/limit-fields.js';
-import type { GroupQueue } from '../queue/owned-groups.js';
-import { type LimitChange, splitPause, timedPauseEnd, unevenBurstMs } from '../../store/group-limits.js';
-import type { KeyLimitChange, KeyLimits } from '../../store/key-store.js';
+import { invalidField, LtsError } from '../../../../shared/errors/lts-error.ts';
+import { quoted } from '../../../../shared/errors/quoted.ts';
+import type { GroupLimits as GroupLimitsView } from '../../../../shared/grpc/generated/lts/v1/GroupLimits.ts';
+import type { KeyLimits as KeyLimitsView } from '../../../../shared/grpc/generated/lts/v1/KeyLimits.ts';
+import type { SetGroupLimitsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/SetGroupLimitsRequest.ts';
+import type { SetKeyLimitsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/SetKeyLimitsRequest.ts';
+import { groupCheck, groupForm, requiredKeyCheck } from '../../../../shared/job/job-names.ts';
+import { type FieldCheck, whole } from '../../../../shared/job/field-checks.ts';
+import { groupLimitChecks, keyLimitChecks, noLimit } from '../../../../shared/job/limit-fields.ts';
+import type { GroupQueue } from '../queue/owned-groups.ts';
+import { type LimitChange, splitPause, timedPauseEnd, unevenBurstMs } from '../../store/group-limits.ts';
+import type { KeyLimitChange, KeyLimits } from '../../store/key-store.ts';
 
 /** Returns the members that are not undefined, or undefined if there is none. */
 function given<T extends object>(values: T): { [K in keyof T]?: Exclude<T[K], undefined> } | undefined {

@@ -1,4 +1,4 @@
-import type { Clock } from '../../../../shared/time/clock.js';
+import type { Clock } from '../../../../shared/time/clock.ts';
 
 /** Minimum and maximum number of reads with which one call skips unwanted rows, and their size. */
 const [minReads, maxReads] = [3, 20];

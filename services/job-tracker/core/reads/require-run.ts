@@ -1,8 +1,8 @@
-import { invalidField, LtsError } from '../../../../shared/errors/lts-error.js';
-import { quoted } from '../../../../shared/errors/quoted.js';
-import { isId } from '../../../../shared/ids.js';
-import type { Ownership } from '../ownership/ownership.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
+import { invalidField, LtsError } from '../../../../shared/errors/lts-error.ts';
+import { quoted } from '../../../../shared/errors/quoted.ts';
+import { isId } from '../../../../shared/ids.ts';
+import type { Ownership } from '../ownership/ownership.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 
 /** Returns a run of an owned group with its job. Throws INVALID_ARGUMENT, NOT_OWNER or INSTANCE_NOT_FOUND. */
 export async function requireRun(

@@ -1,6 +1,6 @@
-import type { StartCheck } from '../../../../shared/access/job-rights.js';
-import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
+import type { StartCheck } from '../../../../shared/access/job-rights.ts';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 
 /**
  * Throws NOT_PERMITTED unless the caller may start all workflows around a run. A call that lets the run go on also starts

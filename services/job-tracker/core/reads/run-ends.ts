@@ -1,15 +1,15 @@
-import { LtsError, toLtsError } from '../../../../shared/errors/lts-error.js';
-import type { AwaitedRun__Output } from '../../../../shared/grpc/generated/lts/v1/AwaitedRun.js';
-import type { Instance } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
-import type { Clock, Timer } from '../../../../shared/time/clock.js';
-import type { Ownership } from '../ownership/ownership.js';
-import type { LastAttempt } from '../queue/follow-commits.js';
-import type { OwnedGroups } from '../queue/owned-groups.js';
-import { rerunIdOf } from '../../store/rerun-id.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import type { Admit } from '../../store/transitions.js';
-import { toInstance, withoutPayload } from './instance-views.js';
-import { RecentRuns } from './watches/recent-runs.js';
+import { LtsError, toLtsError } from '../../../../shared/errors/lts-error.ts';
+import type { AwaitedRun__Output } from '../../../../shared/grpc/generated/lts/v1/AwaitedRun.ts';
+import type { Instance } from '../../../../shared/grpc/generated/lts/v1/Instance.ts';
+import type { Clock, Timer } from '../../../../shared/time/clock.ts';
+import type { Ownership } from '../ownership/ownership.ts';
+import type { LastAttempt } from '../queue/follow-commits.ts';
+import type { OwnedGroups } from '../queue/owned-groups.ts';
+import { rerunIdOf } from '../../store/rerun-id.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import type { Admit } from '../../store/transitions.ts';
+import { toInstance, withoutPayload } from './instance-views.ts';
+import { RecentRuns } from './watches/recent-runs.ts';
 
 export interface RunEndsDeps {
   store: WithStatus<'findInstances' | 'findStates'>;

@@ -5,12 +5,12 @@ import {
   type PeriodRule,
   periodRuleOf,
   unitOfPeriod,
-} from '../../../../shared/calendar/data-period.js';
-import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { isNever } from '../../../../shared/schedule/never.js';
-import { mayHaveDoneWork, type ObstacleStore } from '../history/done-work.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
+} from '../../../../shared/calendar/data-period.ts';
+import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { isNever } from '../../../../shared/schedule/never.ts';
+import { mayHaveDoneWork, type ObstacleStore } from '../history/done-work.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 
 /** The work that a run of a schedule stands for. */
 export interface RunPeriod {

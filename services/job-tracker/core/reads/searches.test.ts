@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Searches } from './searches.js';
+import { Searches } from './searches.ts';
 
 describe('searches through what has ended', () => {
   const begin = () => {

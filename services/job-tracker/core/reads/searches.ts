@@ -1,5 +1,5 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { Clock } from '../../../../shared/time/clock.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
 
 /** Maximum wait for a turn. After it the caller may give up before anything is found. */
 const maxWaitMs = 5_000;

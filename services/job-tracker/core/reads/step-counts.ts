@@ -1,16 +1,16 @@
 /** Counts the failed steps of workflows that have succeeded all the same, which their state and result do not show. */
-import { lruCache } from '../../../../shared/lru-cache.js';
-import { readGivenFields } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { Instance } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
-import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.js';
-import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.js';
-import { builtInTypes } from '../../../../shared/job/built-in-jobs.js';
-import { elsewhereId } from '../../../../shared/workflow/elsewhere-id.js';
-import { planSteps, type StepState } from '../../../../shared/workflow/plan-steps.js';
-import { proxiedStep } from '../../../../shared/workflow/step-elsewhere.js';
-import { withItemSteps } from '../../../../shared/workflow/step-items.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import { storedSteps } from './stored-steps.js';
+import { lruCache } from '../../../../shared/lru-cache.ts';
+import { readGivenFields } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { Instance } from '../../../../shared/grpc/generated/lts/v1/Instance.ts';
+import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.ts';
+import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.ts';
+import { builtInTypes } from '../../../../shared/job/built-in-jobs.ts';
+import { elsewhereId } from '../../../../shared/workflow/elsewhere-id.ts';
+import { planSteps, type StepState } from '../../../../shared/workflow/plan-steps.ts';
+import { proxiedStep } from '../../../../shared/workflow/step-elsewhere.ts';
+import { withItemSteps } from '../../../../shared/workflow/step-items.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import { storedSteps } from './stored-steps.ts';
 
 type StepCounts = Pick<Instance, 'failed_steps' | 'skipped_steps'>;
 type Run = Pick<InstanceRow, 'id' | 'nodeGroup'>;

@@ -1,7 +1,7 @@
-import type { Rerun } from '../../../../shared/grpc/generated/lts/v1/Rerun.js';
-import { type PartState, readSteps, type StoredSteps } from '../../../../shared/workflow/changed-steps.js';
-import { partPages } from '../queue/part-pages.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
+import type { Rerun } from '../../../../shared/grpc/generated/lts/v1/Rerun.ts';
+import { type PartState, readSteps, type StoredSteps } from '../../../../shared/workflow/changed-steps.ts';
+import { partPages } from '../queue/part-pages.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 
 /** A part of a workflow. */
 export type StepPart = PartState & { id: string; row: InstanceRow };

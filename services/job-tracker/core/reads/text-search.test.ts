@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import { TextSearch } from './text-search.js';
+import { encodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { TextSearch } from './text-search.ts';
 
 it.each([
   ['müller', 'Invoice for MÜLLER'],

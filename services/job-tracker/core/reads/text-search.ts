@@ -1,4 +1,4 @@
-import { readGivenFields } from '../../../../shared/grpc/codecs/job-codec.js';
+import { readGivenFields } from '../../../../shared/grpc/codecs/job-codec.ts';
 
 /** Many JSON writers escape all letters beyond ASCII, and some escape slashes. */
 const jsonEscape = /\\u([0-9a-f]{4})|\\\//gi;

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import { newId } from '../../../../shared/ids.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import { runsWithTexts } from './titles.js';
+import { encodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { newId } from '../../../../shared/ids.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import { runsWithTexts } from './titles.ts';
 
 const rowsOf = (count: number, titled?: true): InstanceRow[] =>
   Array.from({ length: count }, () => ({ id: newId(), titled }) as InstanceRow);

@@ -3,9 +3,9 @@
  * do not read. So the policy marks the jobs that have one, and only these are read, once each.
  */
 import { LRUCache } from 'lru-cache';
-import { readGivenFields } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { ScheduleRow } from '../../store/schedule-store.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
+import { readGivenFields } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { ScheduleRow } from '../../store/schedule-store.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 
 export interface JobTexts {
   title: string;

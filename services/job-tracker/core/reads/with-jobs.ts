@@ -1,5 +1,5 @@
-import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { JobTexts } from './titles.js';
+import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { JobTexts } from './titles.ts';
 
 /** Maximum size of the jobs in a reply. It may have 4 MiB, of which texts take up to half. A single job always fits. */
 const maxBytes = 1_900_000;

@@ -1,9 +1,9 @@
-import type { Dispatcher } from '../dispatch/dispatcher.js';
-import type { WorkerDirectory } from '../dispatch/worker-directory.js';
-import type { Execution, OwnedGroups } from '../queue/owned-groups.js';
-import type { QueueStore } from '../../store/queue-store.js';
-import type { Repairs } from './repairs.js';
-import { RepeatedFindings } from './repeated-findings.js';
+import type { Dispatcher } from '../dispatch/dispatcher.ts';
+import type { WorkerDirectory } from '../dispatch/worker-directory.ts';
+import type { Execution, OwnedGroups } from '../queue/owned-groups.ts';
+import type { QueueStore } from '../../store/queue-store.ts';
+import type { Repairs } from './repairs.ts';
+import { RepeatedFindings } from './repeated-findings.ts';
 
 /** Number of rows that one step reads. */
 const pageRows = 500;

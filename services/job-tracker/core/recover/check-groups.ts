@@ -1,8 +1,8 @@
-import type { Dispatcher } from '../dispatch/dispatcher.js';
-import type { GroupQueue, OwnedGroups } from '../queue/owned-groups.js';
-import type { QueueStore } from '../../store/queue-store.js';
-import type { Repairs } from './repairs.js';
-import { RepeatedFindings } from './repeated-findings.js';
+import type { Dispatcher } from '../dispatch/dispatcher.ts';
+import type { GroupQueue, OwnedGroups } from '../queue/owned-groups.ts';
+import type { QueueStore } from '../../store/queue-store.ts';
+import type { Repairs } from './repairs.ts';
+import { RepeatedFindings } from './repeated-findings.ts';
 
 /**
  * Maximum count that is checked. Larger ones would read too much of the store at once; a takeover counts them again.

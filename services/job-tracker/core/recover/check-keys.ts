@@ -1,7 +1,7 @@
-import type { GroupQueue } from '../queue/owned-groups.js';
-import type { KeyRow } from '../../store/key-store.js';
-import type { WithStatus } from '../../store/status-store.js';
-import type { Repairs } from './repairs.js';
+import type { GroupQueue } from '../queue/owned-groups.ts';
+import type { KeyRow } from '../../store/key-store.ts';
+import type { WithStatus } from '../../store/status-store.ts';
+import type { Repairs } from './repairs.ts';
 
 /** Number of keys that one step checks. */
 const keysPerStep = 200;

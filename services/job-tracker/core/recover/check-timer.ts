@@ -1,9 +1,9 @@
-import type { QueueStore } from '../../store/queue-store.js';
-import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { DueTimer } from '../queue/due-timer.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { Repairs } from './repairs.js';
-import { RepeatedFindings } from './repeated-findings.js';
+import type { QueueStore } from '../../store/queue-store.ts';
+import type { OwnedGroups } from '../queue/owned-groups.ts';
+import type { DueTimer } from '../queue/due-timer.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { Repairs } from './repairs.ts';
+import { RepeatedFindings } from './repeated-findings.ts';
 
 /** Tolerated delay of memory in milliseconds. A failed promotion is tried again within it. */
 const toleratedMs = 2_000;

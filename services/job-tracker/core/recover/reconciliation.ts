@@ -1,10 +1,10 @@
-import type { Logger } from '../../../../shared/log/logger.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { GroupQueue, OwnedGroups } from '../queue/owned-groups.js';
-import type { ExecutingCheck } from './check-executing.js';
-import type { GroupCheck } from './check-groups.js';
-import type { KeyCheck } from './check-keys.js';
-import type { TimerCheck } from './check-timer.js';
+import type { Logger } from '../../../../shared/log/logger.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { GroupQueue, OwnedGroups } from '../queue/owned-groups.ts';
+import type { ExecutingCheck } from './check-executing.ts';
+import type { GroupCheck } from './check-groups.ts';
+import type { KeyCheck } from './check-keys.ts';
+import type { TimerCheck } from './check-timer.ts';
 
 /** Checks the next piece of a partition. Resolves with true when the partition is complete. */
 export type PartitionCheck = (partition: number) => Promise<boolean>;

@@ -1,5 +1,5 @@
-import type { Logger } from '../../../../shared/log/logger.js';
-import type { Clock } from '../../../../shared/time/clock.js';
+import type { Logger } from '../../../../shared/log/logger.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
 
 /** The kinds of repairs, each with the fault that it fixes. */
 export const repairKinds = {

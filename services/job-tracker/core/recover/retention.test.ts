@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { silentLogger } from '../../../../shared/log/logger.js';
-import { Retention } from './retention.js';
+import { silentLogger } from '../../../../shared/log/logger.ts';
+import { Retention } from './retention.ts';
 
 const hourMs = 3_600_000;
 

@@ -1,8 +1,8 @@
-import type { Logger } from '../../../../shared/log/logger.js';
-import type { QueueStore } from '../../store/queue-store.js';
-import type { StoreClock } from '../queue/store-clock.js';
-import type { WithAudit } from '../../store/audit-store.js';
-import type { WithStatus } from '../../store/status-store.js';
+import type { Logger } from '../../../../shared/log/logger.ts';
+import type { QueueStore } from '../../store/queue-store.ts';
+import type { StoreClock } from '../queue/store-clock.ts';
+import type { WithAudit } from '../../store/audit-store.ts';
+import type { WithStatus } from '../../store/status-store.ts';
 
 /** Time between two rounds. Short, because removing much at once would delay commits. */
 export const retentionRoundMs = 10_000;

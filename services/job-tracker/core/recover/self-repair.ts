@@ -1,19 +1,19 @@
-import type { Logger } from '../../../../shared/log/logger.js';
-import type { Registry } from '../../../../shared/registry/registry.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { Dispatcher } from '../dispatch/dispatcher.js';
-import type { WorkerDirectory } from '../dispatch/worker-directory.js';
-import type { FeedbackDelivery } from '../feedback/feedback-delivery.js';
-import type { UnclaimedFeedback } from '../feedback/unclaimed-feedback.js';
-import type { OwnedGroups } from '../queue/owned-groups.js';
-import type { QueueStore } from '../../store/queue-store.js';
-import type { DueTimer } from '../queue/due-timer.js';
-import { ExecutingCheck } from './check-executing.js';
-import { GroupCheck } from './check-groups.js';
-import { KeyCheck, type KeyCheckDeps } from './check-keys.js';
-import { TimerCheck } from './check-timer.js';
-import { type PartitionCheck, Reconciliation } from './reconciliation.js';
-import type { Repairs } from './repairs.js';
+import type { Logger } from '../../../../shared/log/logger.ts';
+import type { Registry } from '../../../../shared/registry/registry.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { Dispatcher } from '../dispatch/dispatcher.ts';
+import type { WorkerDirectory } from '../dispatch/worker-directory.ts';
+import type { FeedbackDelivery } from '../feedback/feedback-delivery.ts';
+import type { UnclaimedFeedback } from '../feedback/unclaimed-feedback.ts';
+import type { OwnedGroups } from '../queue/owned-groups.ts';
+import type { QueueStore } from '../../store/queue-store.ts';
+import type { DueTimer } from '../queue/due-timer.ts';
+import { ExecutingCheck } from './check-executing.ts';
+import { GroupCheck } from './check-groups.ts';
+import { KeyCheck, type KeyCheckDeps } from './check-keys.ts';
+import { TimerCheck } from './check-timer.ts';
+import { type PartitionCheck, Reconciliation } from './reconciliation.ts';
+import type { Repairs } from './repairs.ts';
 
 /** The components that are checked. */
 export interface SelfRepairDeps extends KeyCheckDeps {

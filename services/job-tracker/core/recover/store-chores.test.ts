@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { silentLogger } from '../../../../shared/log/logger.js';
-import { StoreChores } from './store-chores.js';
+import { silentLogger } from '../../../../shared/log/logger.ts';
+import { StoreChores } from './store-chores.ts';
 
 it('warns of a chore that keeps failing, logs it once, and stops when it works', async () => {
   let failure: Error | undefined = new Error('cannot delete from table "block"');

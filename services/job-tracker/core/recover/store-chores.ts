@@ -1,9 +1,9 @@
-import { messageOf } from '../../../../shared/errors/lts-error.js';
-import { LogThrottle } from '../../../../shared/log/log-throttle.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { QueueStore } from '../../store/queue-store.js';
-import type { StoreWarning } from '../../store/store-health.js';
-import { Retention, type RetentionOptions, retentionRoundMs } from './retention.js';
+import { messageOf } from '../../../../shared/errors/lts-error.ts';
+import { LogThrottle } from '../../../../shared/log/log-throttle.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { QueueStore } from '../../store/queue-store.ts';
+import type { StoreWarning } from '../../store/store-health.ts';
+import { Retention, type RetentionOptions, retentionRoundMs } from './retention.ts';
 
 const indexRoundMs = 1_000;
 const compactRoundMs = 60_000;

@@ -1,6 +1,6 @@
 /** The record of which owner has declared which definitions. Only the tracker that owns a group writes its entries. */
-import type { DefinitionChange__Output } from '../../../../shared/grpc/generated/lts/v1/DefinitionChange.js';
-import type { Catalog, DocumentKind } from '../../store/catalog/catalog.js';
+import type { DefinitionChange__Output } from '../../../../shared/grpc/generated/lts/v1/DefinitionChange.ts';
+import type { Catalog, DocumentKind } from '../../store/catalog/catalog.ts';
 
 /** A short hash for each field that a definition sets. A hash is empty while its field is being written. */
 export type FieldHashes = Record<string, string>;

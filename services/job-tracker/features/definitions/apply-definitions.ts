@@ -9,32 +9,32 @@
  * So no schedule of the owner is ever outside its entry, and whichever call comes after a crash completes the work. A
  * name with a hash but no schedule has ended or was deleted by a user, and stays so until its definition changes.
  */
-import type { StartCheck } from '../../../../shared/access/job-rights.js';
+import type { StartCheck } from '../../../../shared/access/job-rights.ts';
 import {
   checkDeclaredJobs,
   checkedHandlers,
   maxDefinitions,
   ownerCheck,
   revisionCheck,
-} from '../../../../shared/definitions/checks.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { ReceivedOf, ReplyOf } from '../../../../shared/grpc/methods.js';
-import { refuse } from '../../../../shared/job/field-checks.js';
-import { groupCheck, taskIdCheck } from '../../../../shared/job/job-names.js';
-import { findStoredIds, renamedFields } from '../../core/admit/hashed-tasks.js';
-import type { Ownership } from '../../core/ownership/ownership.js';
-import type { OwnedGroups, OwnedPartition } from '../../core/queue/owned-groups.js';
-import type { WithStatus } from '../../store/status-store.js';
-import { allApplied, type Applied, appliedEntries, type RecordedChange, type Step } from './applied.js';
-import type { Entry } from '../../store/catalog/catalog.js';
-import { requireRoom } from './entry-borders.js';
-import { handlerSteps } from './declared-handlers.js';
-import { checkedSchedules, type DeclaredScheduleDeps, DeclaredSchedules } from './declared-schedules.js';
-import type { StartedSchedule } from '../schedules/edits/schedule-control.js';
-import { restoreSchedule } from './restore-schedule.js';
-import { putSchedule } from './put-schedule.js';
-import { countedEntries, recordUnowned } from './unowned-schedules.js';
+} from '../../../../shared/definitions/checks.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { ReceivedOf, ReplyOf } from '../../../../shared/grpc/methods.ts';
+import { refuse } from '../../../../shared/job/field-checks.ts';
+import { groupCheck, taskIdCheck } from '../../../../shared/job/job-names.ts';
+import { findStoredIds, renamedFields } from '../../core/admit/hashed-tasks.ts';
+import type { Ownership } from '../../core/ownership/ownership.ts';
+import type { OwnedGroups, OwnedPartition } from '../../core/queue/owned-groups.ts';
+import type { WithStatus } from '../../store/status-store.ts';
+import { allApplied, type Applied, appliedEntries, type RecordedChange, type Step } from './applied.ts';
+import type { Entry } from '../../store/catalog/catalog.ts';
+import { requireRoom } from './entry-borders.ts';
+import { handlerSteps } from './declared-handlers.ts';
+import { checkedSchedules, type DeclaredScheduleDeps, DeclaredSchedules } from './declared-schedules.ts';
+import type { StartedSchedule } from '../schedules/edits/schedule-control.ts';
+import { restoreSchedule } from './restore-schedule.ts';
+import { putSchedule } from './put-schedule.ts';
+import { countedEntries, recordUnowned } from './unowned-schedules.ts';
 
 export interface DefinitionDeps extends DeclaredScheduleDeps {
   ownership: Pick<Ownership, 'require' | 'requireAccepting' | 'notOwner'>;

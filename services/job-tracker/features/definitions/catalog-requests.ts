@@ -1,4 +1,4 @@
-import type { Rights } from '../../../../shared/access/rights.js';
+import type { Rights } from '../../../../shared/access/rights.ts';
 import {
   changedFields,
   checkedEntry,
@@ -6,16 +6,16 @@ import {
   unpacked,
   withSecretsHidden,
   withSecretsKept,
-} from '../../../../shared/catalog/entries.js';
-import { refuseUndoingAll } from '../../../../shared/catalog/failure-handler.js';
-import { entryNameCheck } from '../../../../shared/catalog/field-checks.js';
-import { catalogKinds, groupsOfEntry, kindNamed, type NamedKind } from '../../../../shared/catalog/kinds.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { quoted } from '../../../../shared/errors/quoted.js';
-import type { CatalogEntry } from '../../../../shared/grpc/generated/lts/v1/CatalogEntry.js';
-import type { ReceivedOf, ReplyOf } from '../../../../shared/grpc/methods.js';
-import type { Values } from '../../../../shared/job/field-checks.js';
-import { allApplied, handlerOwner } from './applied.js';
+} from '../../../../shared/catalog/entries.ts';
+import { refuseUndoingAll } from '../../../../shared/catalog/failure-handler.ts';
+import { entryNameCheck } from '../../../../shared/catalog/field-checks.ts';
+import { catalogKinds, groupsOfEntry, kindNamed, type NamedKind } from '../../../../shared/catalog/kinds.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { quoted } from '../../../../shared/errors/quoted.ts';
+import type { CatalogEntry } from '../../../../shared/grpc/generated/lts/v1/CatalogEntry.ts';
+import type { ReceivedOf, ReplyOf } from '../../../../shared/grpc/methods.ts';
+import type { Values } from '../../../../shared/job/field-checks.ts';
+import { allApplied, handlerOwner } from './applied.ts';
 import {
   type CalendarChangeDeps,
   checkCalendarChange,
@@ -23,14 +23,14 @@ import {
   requireUnusedCalendar,
   storedCalendars,
   withStoredScope,
-} from '../schedules/calendars/calendar-changes.js';
-import type { Catalog, Entry } from '../../store/catalog/catalog.js';
-import { countedGroups, coveringGroup, ownersOf, requireNamespace, requireRoom } from './entry-borders.js';
-import { keepHandlerStart } from '../failure-handlers/failure-handlers.js';
-import { storedCalendarName } from '../../../../shared/calendar/open-times.js';
-import { namespaceOfEntry } from '../../../../shared/namespace/groups.js';
-import { newestRuns } from '../../store/find-runs.js';
-import type { WithStatus } from '../../store/status-store.js';
+} from '../schedules/calendars/calendar-changes.ts';
+import type { Catalog, Entry } from '../../store/catalog/catalog.ts';
+import { countedGroups, coveringGroup, ownersOf, requireNamespace, requireRoom } from './entry-borders.ts';
+import { keepHandlerStart } from '../failure-handlers/failure-handlers.ts';
+import { storedCalendarName } from '../../../../shared/calendar/open-times.ts';
+import { namespaceOfEntry } from '../../../../shared/namespace/groups.ts';
+import { newestRuns } from '../../store/find-runs.ts';
+import type { WithStatus } from '../../store/status-store.ts';
 
 const [maxPageEntries, maxPageBytes] = [1_000, 1024 * 1024];
 

@@ -1,15 +1,15 @@
 import { createHash } from 'node:crypto';
-import { changedFields } from '../../../../shared/catalog/entries.js';
-import { refuseUndoingAll } from '../../../../shared/catalog/failure-handler.js';
-import { kindNamed } from '../../../../shared/catalog/kinds.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { FailureHandler__Output } from '../../../../shared/grpc/generated/lts/v1/FailureHandler.js';
-import type { ReceivedOf } from '../../../../shared/grpc/methods.js';
-import type { OwnedPartition } from '../../core/queue/owned-groups.js';
-import { allApplied, handlerOwner, type Step } from './applied.js';
-import type { Catalog, Entry } from '../../store/catalog/catalog.js';
-import { countedGroups, requireRoom } from './entry-borders.js';
-import { handlersByGroup, keepHandlerStart } from '../failure-handlers/failure-handlers.js';
+import { changedFields } from '../../../../shared/catalog/entries.ts';
+import { refuseUndoingAll } from '../../../../shared/catalog/failure-handler.ts';
+import { kindNamed } from '../../../../shared/catalog/kinds.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { FailureHandler__Output } from '../../../../shared/grpc/generated/lts/v1/FailureHandler.ts';
+import type { ReceivedOf } from '../../../../shared/grpc/methods.ts';
+import type { OwnedPartition } from '../../core/queue/owned-groups.ts';
+import { allApplied, handlerOwner, type Step } from './applied.ts';
+import type { Catalog, Entry } from '../../store/catalog/catalog.ts';
+import { countedGroups, requireRoom } from './entry-borders.ts';
+import { handlersByGroup, keepHandlerStart } from '../failure-handlers/failure-handlers.ts';
 
 /**
  * Plans the failure handlers of one call of ApplyDefinitions. `types` are those of the owner's entry: it gains the new ones

@@ -1,26 +1,26 @@
-import type { StartCheck } from '../../../../shared/access/job-rights.js';
-import { checkDeclaredJobs } from '../../../../shared/definitions/checks.js';
-import { LtsError, toLtsError } from '../../../../shared/errors/lts-error.js';
-import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { ReceivedOf } from '../../../../shared/grpc/methods.js';
-import { withoutSecrets } from '../../../../shared/job/built-in-jobs.js';
-import { refuseSchedulerFields } from '../../../../shared/job/check-job.js';
-import type { Values } from '../../../../shared/job/field-checks.js';
-import { withEveryIndex } from '../../../../shared/job/new-input/every-index.js';
-import { refuseMistakes } from '../../../../shared/job/new-input/mistakes.js';
-import { readJob } from '../../../../shared/job/read-job.js';
-import { hasTimeLeft } from '../../../../shared/schedule/schedule-plan.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import { checkCalendar } from '../schedules/admit/check-calendar.js';
-import { refuseCircle } from '../schedules/followers/follower-circle.js';
-import type { Calendars } from '../schedules/calendars/calendars.js';
-import type { ScheduleRow } from '../../store/schedule-store.js';
-import type { WithStatus } from '../../store/status-store.js';
-import { type Applied, type FieldHashes, scheduleOwners, type Step } from './applied.js';
-import type { Catalog } from '../../store/catalog/catalog.js';
-import { isFinal } from '../../store/instance-state.js';
-import { fieldHashesOf, hashOfValue, pendingHashes, withKeptEdits } from './kept-edits.js';
+import type { StartCheck } from '../../../../shared/access/job-rights.ts';
+import { checkDeclaredJobs } from '../../../../shared/definitions/checks.ts';
+import { LtsError, toLtsError } from '../../../../shared/errors/lts-error.ts';
+import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { ReceivedOf } from '../../../../shared/grpc/methods.ts';
+import { withoutSecrets } from '../../../../shared/job/built-in-jobs.ts';
+import { refuseSchedulerFields } from '../../../../shared/job/check-job.ts';
+import type { Values } from '../../../../shared/job/field-checks.ts';
+import { withEveryIndex } from '../../../../shared/job/new-input/every-index.ts';
+import { refuseMistakes } from '../../../../shared/job/new-input/mistakes.ts';
+import { readJob } from '../../../../shared/job/read-job.ts';
+import { hasTimeLeft } from '../../../../shared/schedule/schedule-plan.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import { checkCalendar } from '../schedules/admit/check-calendar.ts';
+import { refuseCircle } from '../schedules/followers/follower-circle.ts';
+import type { Calendars } from '../schedules/calendars/calendars.ts';
+import type { ScheduleRow } from '../../store/schedule-store.ts';
+import type { WithStatus } from '../../store/status-store.ts';
+import { type Applied, type FieldHashes, scheduleOwners, type Step } from './applied.ts';
+import type { Catalog } from '../../store/catalog/catalog.ts';
+import { isFinal } from '../../store/instance-state.ts';
+import { fieldHashesOf, hashOfValue, pendingHashes, withKeptEdits } from './kept-edits.ts';
 import {
   createSchedule,
   definitionOf,
@@ -30,7 +30,7 @@ import {
   type ScheduleWriteDeps,
   taskInUse,
   updateSchedule,
-} from './schedule-writes.js';
+} from './schedule-writes.ts';
 
 export interface DeclaredScheduleDeps extends ScheduleWriteDeps {
   catalog: Catalog;

@@ -1,10 +1,10 @@
 /** The rules that keep namespaces apart in the catalog, whose names and capacity they share. */
-import type { Rights } from '../../../../shared/access/rights.js';
-import { groupsOfEntry, type NamedKind } from '../../../../shared/catalog/kinds.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { Values } from '../../../../shared/job/field-checks.js';
-import { namespaceOf } from '../../../../shared/namespace/names.js';
-import type { Catalog } from '../../store/catalog/catalog.js';
+import type { Rights } from '../../../../shared/access/rights.ts';
+import { groupsOfEntry, type NamedKind } from '../../../../shared/catalog/kinds.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { Values } from '../../../../shared/job/field-checks.ts';
+import { namespaceOf } from '../../../../shared/namespace/names.ts';
+import type { Catalog } from '../../store/catalog/catalog.ts';
 
 /** Number of full namespaces for which a cluster has room. Every tracker holds the whole catalog in memory. */
 const fullNamespaces = 10;

@@ -3,17 +3,17 @@
  * them into the stored job. The owner's entry has a hash for each declared field. Hidden values are never hashed.
  */
 import { createHash } from 'node:crypto';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { changedSecrets, secretsOf, withoutSecrets } from '../../../../shared/job/built-in-jobs.js';
-import type { Values } from '../../../../shared/job/field-checks.js';
-import { hiddenValue } from '../../../../shared/job/hidden-value.js';
-import { changeableFields } from '../../../../shared/job/job-fields.js';
-import { readJob } from '../../../../shared/job/read-job.js';
-import { timingFields } from '../schedules/edits/changed-plan.js';
-import type { FieldHashes } from './applied.js';
-import { definitionOf, pickFields } from './schedule-writes.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { changedSecrets, secretsOf, withoutSecrets } from '../../../../shared/job/built-in-jobs.ts';
+import type { Values } from '../../../../shared/job/field-checks.ts';
+import { hiddenValue } from '../../../../shared/job/hidden-value.ts';
+import { changeableFields } from '../../../../shared/job/job-fields.ts';
+import { readJob } from '../../../../shared/job/read-job.ts';
+import { timingFields } from '../schedules/edits/changed-plan.ts';
+import type { FieldHashes } from './applied.ts';
+import { definitionOf, pickFields } from './schedule-writes.ts';
 
 /** Fields that make sense only together. If the declaration of one changes, all of its set are written. */
 const fieldSets: readonly (readonly string[])[] = [

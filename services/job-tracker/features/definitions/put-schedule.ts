@@ -1,12 +1,12 @@
 /** Serves PutSchedule: makes one schedule without an owner exist as given. It writes no entry of the catalog. */
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { ReplyOf } from '../../../../shared/grpc/methods.js';
-import { withEveryIndex } from '../../../../shared/job/new-input/every-index.js';
-import { type RecordedChange, scheduleOwners } from './applied.js';
-import type { DeclaredScheduleDeps } from './declared-schedules.js';
-import { createSchedule, definitionOf, differingFields, pickFields, updateSchedule } from './schedule-writes.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { ReplyOf } from '../../../../shared/grpc/methods.ts';
+import { withEveryIndex } from '../../../../shared/job/new-input/every-index.ts';
+import { type RecordedChange, scheduleOwners } from './applied.ts';
+import type { DeclaredScheduleDeps } from './declared-schedules.ts';
+import { createSchedule, definitionOf, differingFields, pickFields, updateSchedule } from './schedule-writes.ts';
 
 /** One call of PutSchedule. */
 export interface PutOrder {

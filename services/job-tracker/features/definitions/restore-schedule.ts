@@ -1,10 +1,10 @@
 /** Serves RestoreSchedule: submits the stored job of a deleted schedule again, suspended. */
-import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { ReplyOf } from '../../../../shared/grpc/methods.js';
-import type { StartedSchedule } from '../schedules/edits/schedule-control.js';
-import type { DeclaredScheduleDeps } from './declared-schedules.js';
-import { createSchedule } from './schedule-writes.js';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { ReplyOf } from '../../../../shared/grpc/methods.ts';
+import type { StartedSchedule } from '../schedules/edits/schedule-control.ts';
+import type { DeclaredScheduleDeps } from './declared-schedules.ts';
+import { createSchedule } from './schedule-writes.ts';
 
 /** The fields that were meant for the first submit alone. A restore must replace nothing. */
 const newSubmission = { request_id: '', replace_on_exist: false, ignore_on_exist: false, suspended: true } as const;

@@ -1,16 +1,16 @@
 /** Compares a stored schedule with a definition, and creates or updates it. ApplyDefinitions and PutSchedule share this. */
 import { isDeepStrictEqual } from 'node:util';
-import { LtsError, toLtsError } from '../../../../shared/errors/lts-error.js';
-import { encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { requireAccepted } from '../../../../shared/grpc/submit-refusal.js';
-import type { Values } from '../../../../shared/job/field-checks.js';
-import { givenFields } from '../../../../shared/job/given-fields.js';
-import { changeableFields, jobFieldNamed } from '../../../../shared/job/job-fields.js';
-import type { Admission } from '../../core/admit/admission.js';
-import type { KeptBy } from '../../core/admit/submission.js';
-import type { ScheduleControl } from '../schedules/edits/schedule-control.js';
-import type { WithStatus } from '../../store/status-store.js';
+import { LtsError, toLtsError } from '../../../../shared/errors/lts-error.ts';
+import { encodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { requireAccepted } from '../../../../shared/grpc/submit-refusal.ts';
+import type { Values } from '../../../../shared/job/field-checks.ts';
+import { givenFields } from '../../../../shared/job/given-fields.ts';
+import { changeableFields, jobFieldNamed } from '../../../../shared/job/job-fields.ts';
+import type { Admission } from '../../core/admit/admission.ts';
+import type { KeptBy } from '../../core/admit/submission.ts';
+import type { ScheduleControl } from '../schedules/edits/schedule-control.ts';
+import type { WithStatus } from '../../store/status-store.ts';
 
 export interface ScheduleWriteDeps {
   admission: Pick<Admission, 'submit'>;

@@ -3,18 +3,18 @@
  * leaves no trace once it has ended and the retention has passed, so each group has a document with the hashes of such
  * definitions. The command adds to it after it has applied them, and asks it before it creates one.
  */
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { DefinitionChange } from '../../../../shared/grpc/generated/lts/v1/DefinitionChange.js';
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { ReceivedOf } from '../../../../shared/grpc/methods.js';
-import { changeableFields } from '../../../../shared/job/job-fields.js';
-import { planFromText } from '../../../../shared/schedule/schedule-plan.js';
-import { changedJob } from '../schedules/edits/changed-job.js';
-import { changedPlan } from '../schedules/edits/changed-plan.js';
-import type { DocumentKind } from '../../store/catalog/catalog.js';
-import { type DeclaredScheduleDeps, hashOf, refuseCircleAmong, refuseSingleJob } from './declared-schedules.js';
-import { requireRoom } from './entry-borders.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { DefinitionChange } from '../../../../shared/grpc/generated/lts/v1/DefinitionChange.ts';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { ReceivedOf } from '../../../../shared/grpc/methods.ts';
+import { changeableFields } from '../../../../shared/job/job-fields.ts';
+import { planFromText } from '../../../../shared/schedule/schedule-plan.ts';
+import { changedJob } from '../schedules/edits/changed-job.ts';
+import { changedPlan } from '../schedules/edits/changed-plan.ts';
+import type { DocumentKind } from '../../store/catalog/catalog.ts';
+import { type DeclaredScheduleDeps, hashOf, refuseCircleAmong, refuseSingleJob } from './declared-schedules.ts';
+import { requireRoom } from './entry-borders.ts';
 
 /** The hashes of a group by task, oldest first. */
 export const countedEntries: DocumentKind<[taskId: string, hash: string][]> = 'counted';

@@ -1,8 +1,8 @@
-import type { Core } from '../../core/wire.js';
-import { Definitions } from './apply-definitions.js';
-import { CatalogRequests } from './catalog-requests.js';
-import type { Schedules } from '../schedules/wire.js';
-import type { TrackerPorts } from '../../tracker-ports.js';
+import type { Core } from '../../core/wire.ts';
+import { Definitions } from './apply-definitions.ts';
+import { CatalogRequests } from './catalog-requests.ts';
+import type { Schedules } from '../schedules/wire.ts';
+import type { TrackerPorts } from '../../tracker-ports.ts';
 
 /** The components that store the entries of the catalog, and apply what files and applications declare. */
 export interface DefinitionParts {

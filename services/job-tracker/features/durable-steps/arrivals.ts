@@ -1,9 +1,9 @@
-import type { Arrivals, WaitOrder } from '../../../../shared/workflow/durable/step-ends.js';
-import type { Execution } from '../../core/queue/owned-groups.js';
-import { runsAround } from '../../core/queue/runs-around.js';
-import type { JournalChange } from '../../store/journal-store.js';
-import { applySignalChange } from '../waiting/pass-signals.js';
-import type { KeptJournalDeps } from './kept-journal.js';
+import type { Arrivals, WaitOrder } from '../../../../shared/workflow/durable/step-ends.ts';
+import type { Execution } from '../../core/queue/owned-groups.ts';
+import { runsAround } from '../../core/queue/runs-around.ts';
+import type { JournalChange } from '../../store/journal-store.ts';
+import { applySignalChange } from '../waiting/pass-signals.ts';
+import type { KeptJournalDeps } from './kept-journal.ts';
 
 export interface StoredArrivals extends Arrivals {
   /** Records that a signal has reached the run. The start of an attempt does so only for those that came before it. */

@@ -1,11 +1,11 @@
-import type { StepItem__Output } from '../../../../shared/grpc/generated/lts/v1/StepItem.js';
-import { messageOf } from '../../../../shared/errors/lts-error.js';
-import { listOf, maxTime, refuse, refuseSeconds, whole } from '../../../../shared/job/field-checks.js';
-import { retryPolicyCheck } from '../../../../shared/job/job-fields.js';
-import { InvalidName, nameFault } from '../../../../shared/job/names/name-rule.js';
-import { maxSignals, maxSleepMs, signalNameCheck } from '../../../../shared/job/run-state.js';
-import { derivedId } from '../../../../shared/ids.js';
-import { batchWaitPrefix } from '../../../../shared/workflow/journal.js';
+import type { StepItem__Output } from '../../../../shared/grpc/generated/lts/v1/StepItem.ts';
+import { messageOf } from '../../../../shared/errors/lts-error.ts';
+import { listOf, maxTime, refuse, refuseSeconds, whole } from '../../../../shared/job/field-checks.ts';
+import { retryPolicyCheck } from '../../../../shared/job/job-fields.ts';
+import { InvalidName, nameFault } from '../../../../shared/job/names/name-rule.ts';
+import { maxSignals, maxSleepMs, signalNameCheck } from '../../../../shared/job/run-state.ts';
+import { derivedId } from '../../../../shared/ids.ts';
+import { batchWaitPrefix } from '../../../../shared/workflow/journal.ts';
 
 /** A report that is well-formed. */
 export interface CheckedItem extends StepItem__Output {

@@ -1,18 +1,18 @@
 /* Serves the saves and reads of the journals of durable runs. */
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { maxChunks } from '../../../../shared/workflow/journal-chunks.js';
-import type { JournalAnswer } from '../../../../shared/grpc/generated/lts/v1/JournalAnswer.js';
-import type { JournalSave__Output } from '../../../../shared/grpc/generated/lts/v1/JournalSave.js';
-import type { ReceivedOf, ReplyOf } from '../../../../shared/grpc/methods.js';
-import { refuse, whole } from '../../../../shared/job/field-checks.js';
-import { groupCheck } from '../../../../shared/job/job-names.js';
-import { messageIdCheck, signalNameCheck } from '../../../../shared/job/run-state.js';
-import type { WorkerDirectory } from '../../core/dispatch/worker-directory.js';
-import { findInstance } from '../../core/reads/find-instance.js';
-import { policyText } from '../../store/common/policy-text.js';
-import type { JournalChange } from '../../store/journal-store.js';
-import { type RunStateDeps, saveCheckpoint } from '../waiting/run-state.js';
-import { markTags, withMarks } from '../../store/run-marks.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { maxChunks } from '../../../../shared/workflow/journal-chunks.ts';
+import type { JournalAnswer } from '../../../../shared/grpc/generated/lts/v1/JournalAnswer.ts';
+import type { JournalSave__Output } from '../../../../shared/grpc/generated/lts/v1/JournalSave.ts';
+import type { ReceivedOf, ReplyOf } from '../../../../shared/grpc/methods.ts';
+import { refuse, whole } from '../../../../shared/job/field-checks.ts';
+import { groupCheck } from '../../../../shared/job/job-names.ts';
+import { messageIdCheck, signalNameCheck } from '../../../../shared/job/run-state.ts';
+import type { WorkerDirectory } from '../../core/dispatch/worker-directory.ts';
+import { findInstance } from '../../core/reads/find-instance.ts';
+import { policyText } from '../../store/common/policy-text.ts';
+import type { JournalChange } from '../../store/journal-store.ts';
+import { type RunStateDeps, saveCheckpoint } from '../waiting/run-state.ts';
+import { markTags, withMarks } from '../../store/run-marks.ts';
 
 export type JournalDeps = RunStateDeps & { directory: Pick<WorkerDirectory, 'ofGroup'> };
 

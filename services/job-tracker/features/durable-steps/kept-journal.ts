@@ -1,30 +1,30 @@
-import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { AttemptEnding } from '../../../../shared/grpc/generated/lts/v1/AttemptEnding.js';
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { isForDeletedRun } from '../../../../shared/job/ends/end-cause.js';
-import { earlierRunGone } from '../../../../shared/job/repeats.js';
-import { type JournalFields, JournalRecords } from '../../../../shared/workflow/durable/journal-records.js';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { AttemptEnding } from '../../../../shared/grpc/generated/lts/v1/AttemptEnding.ts';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { isForDeletedRun } from '../../../../shared/job/ends/end-cause.ts';
+import { earlierRunGone } from '../../../../shared/job/repeats.ts';
+import { type JournalFields, JournalRecords } from '../../../../shared/workflow/durable/journal-records.ts';
 import {
   foreignCheckpointText,
   isUnfollowedFailure,
   missingStepsText,
   type ResumedJournal,
   resumeJournal,
-} from '../../../../shared/workflow/durable/resume-journal.js';
-import { maxSteps, type Quota, resultBytes, RunLimits } from '../../../../shared/workflow/durable/run-limits.js';
-import { SignalTakers } from '../../../../shared/workflow/durable/step-ends.js';
-import { isInBackoff, type Journal, type JournalEntry, readJournal } from '../../../../shared/workflow/journal.js';
-import { type JournalChunk, type JournalRecord, recordsOf } from '../../../../shared/workflow/journal-chunks.js';
-import { recordsOfRead, unreadEnding } from '../../../../shared/workflow/unread-parts.js';
-import type { Execution } from '../../core/queue/owned-groups.js';
-import { chunkBytesOf, journalOf } from '../../core/queue/stored-journal.js';
-import { withRepeated } from '../../store/find-runs.js';
-import type { JournalChange } from '../../store/journal-store.js';
-import { page } from '../../store/page.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import { markRun } from './journals.js';
-import { type RunStateDeps, saveCheckpoint } from '../waiting/run-state.js';
+} from '../../../../shared/workflow/durable/resume-journal.ts';
+import { maxSteps, type Quota, resultBytes, RunLimits } from '../../../../shared/workflow/durable/run-limits.ts';
+import { SignalTakers } from '../../../../shared/workflow/durable/step-ends.ts';
+import { isInBackoff, type Journal, type JournalEntry, readJournal } from '../../../../shared/workflow/journal.ts';
+import { type JournalChunk, type JournalRecord, recordsOf } from '../../../../shared/workflow/journal-chunks.ts';
+import { recordsOfRead, unreadEnding } from '../../../../shared/workflow/unread-parts.ts';
+import type { Execution } from '../../core/queue/owned-groups.ts';
+import { chunkBytesOf, journalOf } from '../../core/queue/stored-journal.ts';
+import { withRepeated } from '../../store/find-runs.ts';
+import type { JournalChange } from '../../store/journal-store.ts';
+import { page } from '../../store/page.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import { markRun } from './journals.ts';
+import { type RunStateDeps, saveCheckpoint } from '../waiting/run-state.ts';
 
 export type KeptJournalDeps = RunStateDeps & { store: WithStatus<'listChunks' | 'listMessages'> };
 

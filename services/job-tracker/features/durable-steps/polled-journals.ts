@@ -8,23 +8,23 @@
  * A rewind of the store may have lost steps on which the worker builds. Its attempt is then interrupted, and the next one
  * repeats those steps under the same keys.
  */
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { AttemptEnding } from '../../../../shared/grpc/generated/lts/v1/AttemptEnding.js';
-import type { ReceivedOf, ReplyOf } from '../../../../shared/grpc/methods.js';
-import { pageToken } from '../../../../shared/grpc/pages.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { AttemptEnding } from '../../../../shared/grpc/generated/lts/v1/AttemptEnding.ts';
+import type { ReceivedOf, ReplyOf } from '../../../../shared/grpc/methods.ts';
+import { pageToken } from '../../../../shared/grpc/pages.ts';
 import {
   type AttemptName,
   confirmOwnership,
   heldAttempt,
   partitionOf,
   type PolledDeps,
-} from '../../core/complete/polled-attempts.js';
-import type { Execution } from '../../core/queue/owned-groups.js';
-import { checkItems } from './check-items.js';
-import { KeptJournal, type KeptJournalDeps, loadJournal } from './kept-journal.js';
-import { StepReports } from './step-reports.js';
-import { toDurableStep } from './step-views.js';
-import { markTags } from '../../store/run-marks.js';
+} from '../../core/complete/polled-attempts.ts';
+import type { Execution } from '../../core/queue/owned-groups.ts';
+import { checkItems } from './check-items.ts';
+import { KeptJournal, type KeptJournalDeps, loadJournal } from './kept-journal.ts';
+import { StepReports } from './step-reports.ts';
+import { toDurableStep } from './step-views.ts';
+import { markTags } from '../../store/run-marks.ts';
 
 export type PolledJournalDeps = PolledDeps & KeptJournalDeps;
 

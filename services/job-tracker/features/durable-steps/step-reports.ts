@@ -1,27 +1,27 @@
-import { messageOf } from '../../../../shared/errors/lts-error.js';
-import type { AttemptEnding } from '../../../../shared/grpc/generated/lts/v1/AttemptEnding.js';
-import type { DurableStep } from '../../../../shared/grpc/generated/lts/v1/DurableStep.js';
-import type { StepFailure__Output } from '../../../../shared/grpc/generated/lts/v1/StepFailure.js';
-import type { StepResult__Output } from '../../../../shared/grpc/generated/lts/v1/StepResult.js';
-import type { StepWait__Output } from '../../../../shared/grpc/generated/lts/v1/StepWait.js';
-import { retryLawOf } from '../../../../shared/job/ends/retry-delay.js';
-import { maxSleepMs } from '../../../../shared/job/run-state.js';
-import { capText } from '../../../../shared/text/cap-text.js';
-import { failedAtOf, skippedStepText, stepKeyOf } from '../../../../shared/workflow/durable/resume-journal.js';
-import { type Quota, resultBytes, tooManySteps } from '../../../../shared/workflow/durable/run-limits.js';
+import { messageOf } from '../../../../shared/errors/lts-error.ts';
+import type { AttemptEnding } from '../../../../shared/grpc/generated/lts/v1/AttemptEnding.ts';
+import type { DurableStep } from '../../../../shared/grpc/generated/lts/v1/DurableStep.ts';
+import type { StepFailure__Output } from '../../../../shared/grpc/generated/lts/v1/StepFailure.ts';
+import type { StepResult__Output } from '../../../../shared/grpc/generated/lts/v1/StepResult.ts';
+import type { StepWait__Output } from '../../../../shared/grpc/generated/lts/v1/StepWait.ts';
+import { retryLawOf } from '../../../../shared/job/ends/retry-delay.ts';
+import { maxSleepMs } from '../../../../shared/job/run-state.ts';
+import { capText } from '../../../../shared/text/cap-text.ts';
+import { failedAtOf, skippedStepText, stepKeyOf } from '../../../../shared/workflow/durable/resume-journal.ts';
+import { type Quota, resultBytes, tooManySteps } from '../../../../shared/workflow/durable/run-limits.ts';
 import {
   entryAfterFailure,
   type FailedTry,
   spanOf,
   valueOfWait,
   type WaitOrder,
-} from '../../../../shared/workflow/durable/step-ends.js';
-import { isInBackoff, type JournalEntry, sleepMessage } from '../../../../shared/workflow/journal.js';
-import type { Execution } from '../../core/queue/owned-groups.js';
-import { arrivalsOf } from './arrivals.js';
-import type { CheckedItem } from './check-items.js';
-import type { KeptJournal, KeptJournalDeps } from './kept-journal.js';
-import { storedResult, toDurableStep } from './step-views.js';
+} from '../../../../shared/workflow/durable/step-ends.ts';
+import { isInBackoff, type JournalEntry, sleepMessage } from '../../../../shared/workflow/journal.ts';
+import type { Execution } from '../../core/queue/owned-groups.ts';
+import { arrivalsOf } from './arrivals.ts';
+import type { CheckedItem } from './check-items.ts';
+import type { KeptJournal, KeptJournalDeps } from './kept-journal.ts';
+import { storedResult, toDurableStep } from './step-views.ts';
 
 const wishes: Partial<Record<StepFailure__Output['outcome'], FailedTry['wish']>> = {
   ATTEMPT_OUTCOME_FAILED: 'none',

@@ -1,6 +1,6 @@
-import type { DurableStep } from '../../../../shared/grpc/generated/lts/v1/DurableStep.js';
-import type { WaitValue } from '../../../../shared/workflow/durable/step-ends.js';
-import { type JournalEntry, jsonOfEntry, stateOfEntry } from '../../../../shared/workflow/journal.js';
+import type { DurableStep } from '../../../../shared/grpc/generated/lts/v1/DurableStep.ts';
+import type { WaitValue } from '../../../../shared/workflow/durable/step-ends.ts';
+import { type JournalEntry, jsonOfEntry, stateOfEntry } from '../../../../shared/workflow/journal.ts';
 
 /** Converts an entry to its message. It must have its whole result. */
 export function toDurableStep(entry: JournalEntry): DurableStep {

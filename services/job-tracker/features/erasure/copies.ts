@@ -1,10 +1,10 @@
 /* Finds the runs that got their payload from one another: retries, and the jobs of failure handlers. */
-import { timeOfId } from '../../../../shared/ids.js';
-import { finalStates } from '../../../../shared/job/run-states.js';
-import { handlerIdOf } from '../failure-handlers/failure-handlers.js';
-import { runPages } from '../../store/find-runs.js';
-import { rerunIdOf } from '../../store/rerun-id.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
+import { timeOfId } from '../../../../shared/ids.ts';
+import { finalStates } from '../../../../shared/job/run-states.ts';
+import { handlerIdOf } from '../failure-handlers/failure-handlers.ts';
+import { runPages } from '../../store/find-runs.ts';
+import { rerunIdOf } from '../../store/rerun-id.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 
 export type End = Pick<InstanceRow, 'id' | 'endedAt'>;
 

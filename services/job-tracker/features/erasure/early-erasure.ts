@@ -4,16 +4,16 @@
  * A round reads the ends from the group's watermark up to the cutoff, and then moves the watermark. After a crash in
  * between, the next owner reads them again. Spared runs do not hold it: a rarer round starts at the oldest of them.
  */
-import { messageOf } from '../../../../shared/errors/lts-error.js';
-import { finalStates } from '../../../../shared/job/run-states.js';
-import { LogThrottle } from '../../../../shared/log/log-throttle.js';
-import type { Logger } from '../../../../shared/log/logger.js';
-import type { Catalog, DocumentKind } from '../../store/catalog/catalog.js';
-import type { OwnedGroups } from '../../core/queue/owned-groups.js';
-import type { StoreClock } from '../../core/queue/store-clock.js';
-import { minSteadyMs } from '../../core/recover/retention.js';
-import { runPages } from '../../store/find-runs.js';
-import { type EraseDeps, eraseDuplicates, eraseRuns, runsPerCall } from './erase-runs.js';
+import { messageOf } from '../../../../shared/errors/lts-error.ts';
+import { finalStates } from '../../../../shared/job/run-states.ts';
+import { LogThrottle } from '../../../../shared/log/log-throttle.ts';
+import type { Logger } from '../../../../shared/log/logger.ts';
+import type { Catalog, DocumentKind } from '../../store/catalog/catalog.ts';
+import type { OwnedGroups } from '../../core/queue/owned-groups.ts';
+import type { StoreClock } from '../../core/queue/store-clock.ts';
+import { minSteadyMs } from '../../core/recover/retention.ts';
+import { runPages } from '../../store/find-runs.ts';
+import { type EraseDeps, eraseDuplicates, eraseRuns, runsPerCall } from './erase-runs.ts';
 
 export interface EarlyErasureDeps extends EraseDeps {
   groups: OwnedGroups;

@@ -1,17 +1,17 @@
-import type { StartCheck } from '../../../../shared/access/job-rights.js';
-import { invalidField, LtsError } from '../../../../shared/errors/lts-error.js';
-import type { EraseJobsRequest__Output as Request } from '../../../../shared/grpc/generated/lts/v1/EraseJobsRequest.js';
-import type { EraseJobsResponse } from '../../../../shared/grpc/generated/lts/v1/EraseJobsResponse.js';
-import { pageSize } from '../../../../shared/grpc/pages.js';
-import { matching, refuseSeconds, shortText } from '../../../../shared/job/field-checks.js';
-import { groupCheck, instanceIdCheck, taskIdCheck } from '../../../../shared/job/job-names.js';
-import { finalStates } from '../../../../shared/job/run-states.js';
-import type { OwnedGroups } from '../../core/queue/owned-groups.js';
-import { endedFilter } from '../../core/reads/ended-filter.js';
-import { toInstance } from '../../core/reads/instance-views.js';
-import type { Searches } from '../../core/reads/searches.js';
-import type { InstanceRow } from '../../store/status-store.js';
-import { type EraseDeps, eraseDuplicates, eraseRuns, runsPerCall } from './erase-runs.js';
+import type { StartCheck } from '../../../../shared/access/job-rights.ts';
+import { invalidField, LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { EraseJobsRequest__Output as Request } from '../../../../shared/grpc/generated/lts/v1/EraseJobsRequest.ts';
+import type { EraseJobsResponse } from '../../../../shared/grpc/generated/lts/v1/EraseJobsResponse.ts';
+import { pageSize } from '../../../../shared/grpc/pages.ts';
+import { matching, refuseSeconds, shortText } from '../../../../shared/job/field-checks.ts';
+import { groupCheck, instanceIdCheck, taskIdCheck } from '../../../../shared/job/job-names.ts';
+import { finalStates } from '../../../../shared/job/run-states.ts';
+import type { OwnedGroups } from '../../core/queue/owned-groups.ts';
+import { endedFilter } from '../../core/reads/ended-filter.ts';
+import { toInstance } from '../../core/reads/instance-views.ts';
+import type { Searches } from '../../core/reads/searches.ts';
+import type { InstanceRow } from '../../store/status-store.ts';
+import { type EraseDeps, eraseDuplicates, eraseRuns, runsPerCall } from './erase-runs.ts';
 
 export interface EraseRequestDeps extends EraseDeps {
   groups: OwnedGroups;

@@ -5,17 +5,17 @@
  * between. Parts and copies go before their run, so a call that was cut off finds the run again. A rerun that comes to erased work
  * nevertheless, such as from another group, is refused (core/history/erased-work.ts).
  */
-import { builtInTypes } from '../../../../shared/job/built-in-jobs.js';
-import type { FailureHandlers } from '../failure-handlers/failure-handlers.js';
-import type { Ownership } from '../../core/ownership/ownership.js';
-import { partPages } from '../../core/queue/part-pages.js';
-import { jobOfProxy } from '../../core/queue/proxies.js';
-import type { RepairLocks } from '../../core/history/repair-locks.js';
-import { outermostRunOf } from '../../core/reads/enclosing-run.js';
-import type { QueueStore } from '../../store/queue-store.js';
-import { rerunIdOf } from '../../store/rerun-id.js';
-import type { InstanceRow } from '../../store/status-store.js';
-import { copiesOf, type End, firstOfChain } from './copies.js';
+import { builtInTypes } from '../../../../shared/job/built-in-jobs.ts';
+import type { FailureHandlers } from '../failure-handlers/failure-handlers.ts';
+import type { Ownership } from '../../core/ownership/ownership.ts';
+import { partPages } from '../../core/queue/part-pages.ts';
+import { jobOfProxy } from '../../core/queue/proxies.ts';
+import type { RepairLocks } from '../../core/history/repair-locks.ts';
+import { outermostRunOf } from '../../core/reads/enclosing-run.ts';
+import type { QueueStore } from '../../store/queue-store.ts';
+import { rerunIdOf } from '../../store/rerun-id.ts';
+import type { InstanceRow } from '../../store/status-store.ts';
+import { copiesOf, type End, firstOfChain } from './copies.ts';
 
 export interface EraseDeps {
   store: Pick<QueueStore, 'erase' | 'status'>;

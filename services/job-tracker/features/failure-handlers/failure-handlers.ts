@@ -5,23 +5,23 @@
  * then moves the watermark, fenced. After a crash in between, the next owner finds these ids taken. A refusal, such as for
  * a full backlog, holds the watermark of that group only. A pass that finds nothing moves it in memory.
  */
-import { type Failure, failureInput } from '../../../../shared/definitions/failure.js';
-import { shownState } from '../../core/queue/stored-journal.js';
-import { messageOf } from '../../../../shared/errors/lts-error.js';
-import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { FailureHandler__Output } from '../../../../shared/grpc/generated/lts/v1/FailureHandler.js';
-import { errorOf } from '../../../../shared/grpc/submit-refusal.js';
-import { derivedId } from '../../../../shared/ids.js';
-import { LogThrottle } from '../../../../shared/log/log-throttle.js';
-import type { Logger } from '../../../../shared/log/logger.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { Admission } from '../../core/admit/admission.js';
-import type { CommitPipeline } from '../../core/queue/commit-pipeline.js';
-import type { OwnedGroups, OwnedPartition } from '../../core/queue/owned-groups.js';
-import { failedStates } from '../../core/reads/failure-cause.js';
-import { runPages } from '../../store/find-runs.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import type { Catalog, DocumentKind, Entry } from '../../store/catalog/catalog.js';
+import { type Failure, failureInput } from '../../../../shared/definitions/failure.ts';
+import { shownState } from '../../core/queue/stored-journal.ts';
+import { messageOf } from '../../../../shared/errors/lts-error.ts';
+import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { FailureHandler__Output } from '../../../../shared/grpc/generated/lts/v1/FailureHandler.ts';
+import { errorOf } from '../../../../shared/grpc/submit-refusal.ts';
+import { derivedId } from '../../../../shared/ids.ts';
+import { LogThrottle } from '../../../../shared/log/log-throttle.ts';
+import type { Logger } from '../../../../shared/log/logger.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { Admission } from '../../core/admit/admission.ts';
+import type { CommitPipeline } from '../../core/queue/commit-pipeline.ts';
+import type { OwnedGroups, OwnedPartition } from '../../core/queue/owned-groups.ts';
+import { failedStates } from '../../core/reads/failure-cause.ts';
+import { runPages } from '../../store/find-runs.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import type { Catalog, DocumentKind, Entry } from '../../store/catalog/catalog.ts';
 
 export interface FailureHandlerDeps {
   store: WithStatus<'listChunks' | 'findInstance' | 'listInstances'>;

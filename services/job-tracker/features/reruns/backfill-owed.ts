@@ -1,18 +1,18 @@
-import { formatInstant } from '../../../../shared/schedule/instant.js';
-import { nameOfPeriod } from '../../../../shared/calendar/data-period.js';
-import { counted } from '../../../../shared/text/counted.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { Fate, PlanRow } from '../../../../shared/rerun/plan.js';
-import type { Ledger } from '../schedules/periods/ledger.js';
-import { mayBeOpen } from '../schedules/periods/open-slots.js';
-import type { Occurrence } from '../schedules/periods/period-times.js';
-import { closesPeriod, keptRuns, type LastRun, samplesWithWork, withPeriods } from '../../core/reads/run-periods.js';
-import { RanTimes } from '../schedules/firing/ran-times.js';
-import type { Searches } from '../../core/reads/searches.js';
-import type { InstanceState } from '../../store/instance-state.js';
-import type { ScheduleRow } from '../../store/schedule-store.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import type { ObstacleStore } from '../../core/history/done-work.js';
+import { formatInstant } from '../../../../shared/schedule/instant.ts';
+import { nameOfPeriod } from '../../../../shared/calendar/data-period.ts';
+import { counted } from '../../../../shared/text/counted.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { Fate, PlanRow } from '../../../../shared/rerun/plan.ts';
+import type { Ledger } from '../schedules/periods/ledger.ts';
+import { mayBeOpen } from '../schedules/periods/open-slots.ts';
+import type { Occurrence } from '../schedules/periods/period-times.ts';
+import { closesPeriod, keptRuns, type LastRun, samplesWithWork, withPeriods } from '../../core/reads/run-periods.ts';
+import { RanTimes } from '../schedules/firing/ran-times.ts';
+import type { Searches } from '../../core/reads/searches.ts';
+import type { InstanceState } from '../../store/instance-state.ts';
+import type { ScheduleRow } from '../../store/schedule-store.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import type { ObstacleStore } from '../../core/history/done-work.ts';
 
 export interface OwedDeps {
   store: ObstacleStore & WithStatus<'listInstances' | 'findJobs' | 'findLastRuns' | 'knownSince'>;

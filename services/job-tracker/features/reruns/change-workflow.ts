@@ -1,13 +1,13 @@
-import type { StartCheck } from '../../../../shared/access/job-rights.js';
-import { invalidField, LtsError } from '../../../../shared/errors/lts-error.js';
-import { quoted } from '../../../../shared/errors/quoted.js';
-import type { Reason } from '../../../../shared/errors/reasons.js';
-import type { ChangeWorkflowRequest__Output } from '../../../../shared/grpc/generated/lts/v1/ChangeWorkflowRequest.js';
-import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.js';
-import { encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import { isId } from '../../../../shared/ids.js';
-import { groupForm } from '../../../../shared/job/job-names.js';
+import type { StartCheck } from '../../../../shared/access/job-rights.ts';
+import { invalidField, LtsError } from '../../../../shared/errors/lts-error.ts';
+import { quoted } from '../../../../shared/errors/quoted.ts';
+import type { Reason } from '../../../../shared/errors/reasons.ts';
+import type { ChangeWorkflowRequest__Output } from '../../../../shared/grpc/generated/lts/v1/ChangeWorkflowRequest.ts';
+import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.ts';
+import { encodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { isId } from '../../../../shared/ids.ts';
+import { groupForm } from '../../../../shared/job/job-names.ts';
 import {
   decisionPart,
   holdPart,
@@ -17,34 +17,34 @@ import {
   waitingPart,
   repeatPart,
   type StoredSteps,
-} from '../../../../shared/workflow/changed-steps.js';
-import { withFollowers } from '../../../../shared/workflow/order-steps.js';
-import { planSteps } from '../../../../shared/workflow/plan-steps.js';
-import { proxiedStep } from '../../../../shared/workflow/step-elsewhere.js';
-import { withItemSteps } from '../../../../shared/workflow/step-items.js';
-import { forceReasonsOf, listed, type PlanRow } from '../../../../shared/rerun/plan.js';
-import type { ChangeWorkflowResponse } from '../../../../shared/grpc/generated/lts/v1/ChangeWorkflowResponse.js';
-import type { Admission } from '../../core/admit/admission.js';
-import { announceChange } from '../../core/dispatch/announce-step.js';
-import type { WorkerDirectory } from '../../core/dispatch/worker-directory.js';
-import type { Ownership } from '../../core/ownership/ownership.js';
-import { isFinal } from '../../store/instance-state.js';
-import type { OwnedGroups } from '../../core/queue/owned-groups.js';
-import type { RepairLocks } from '../../core/history/repair-locks.js';
-import { outermostRunOf } from '../../core/reads/enclosing-run.js';
-import { decideApproval } from '../waiting/decide-approval.js';
-import { requireRun } from '../../core/reads/require-run.js';
-import { requireStartAround } from '../../core/reads/require-start-around.js';
-import { jobOf, type RunStateDeps } from '../waiting/run-state.js';
-import type { Cancellation } from '../../core/complete/cancellation.js';
-import { type StepPart, storedSteps } from '../../core/reads/stored-steps.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import { hasSavedWork, type ObstacleStore } from '../../core/history/done-work.js';
-import { ofStep, reviewStep } from './rerun-obstacles.js';
-import { currentJobOf, currentStep, reviewLaterSteps } from './undone-work.js';
-import { judgePlan } from './judge-plan.js';
-import { maxParts, WorkRows } from './work-rows.js';
-import { findRejections, rejectionRows } from './rejections.js';
+} from '../../../../shared/workflow/changed-steps.ts';
+import { withFollowers } from '../../../../shared/workflow/order-steps.ts';
+import { planSteps } from '../../../../shared/workflow/plan-steps.ts';
+import { proxiedStep } from '../../../../shared/workflow/step-elsewhere.ts';
+import { withItemSteps } from '../../../../shared/workflow/step-items.ts';
+import { forceReasonsOf, listed, type PlanRow } from '../../../../shared/rerun/plan.ts';
+import type { ChangeWorkflowResponse } from '../../../../shared/grpc/generated/lts/v1/ChangeWorkflowResponse.ts';
+import type { Admission } from '../../core/admit/admission.ts';
+import { announceChange } from '../../core/dispatch/announce-step.ts';
+import type { WorkerDirectory } from '../../core/dispatch/worker-directory.ts';
+import type { Ownership } from '../../core/ownership/ownership.ts';
+import { isFinal } from '../../store/instance-state.ts';
+import type { OwnedGroups } from '../../core/queue/owned-groups.ts';
+import type { RepairLocks } from '../../core/history/repair-locks.ts';
+import { outermostRunOf } from '../../core/reads/enclosing-run.ts';
+import { decideApproval } from '../waiting/decide-approval.ts';
+import { requireRun } from '../../core/reads/require-run.ts';
+import { requireStartAround } from '../../core/reads/require-start-around.ts';
+import { jobOf, type RunStateDeps } from '../waiting/run-state.ts';
+import type { Cancellation } from '../../core/complete/cancellation.ts';
+import { type StepPart, storedSteps } from '../../core/reads/stored-steps.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import { hasSavedWork, type ObstacleStore } from '../../core/history/done-work.ts';
+import { ofStep, reviewStep } from './rerun-obstacles.ts';
+import { currentJobOf, currentStep, reviewLaterSteps } from './undone-work.ts';
+import { judgePlan } from './judge-plan.ts';
+import { maxParts, WorkRows } from './work-rows.ts';
+import { findRejections, rejectionRows } from './rejections.ts';
 
 export interface ChangeDeps {
   ownership: Pick<Ownership, 'require'>;

@@ -1,7 +1,7 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { Rerun__Output } from '../../../../shared/grpc/generated/lts/v1/Rerun.js';
-import type { RetryJobsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/RetryJobsRequest.js';
-import { refuse } from '../../../../shared/job/field-checks.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { Rerun__Output } from '../../../../shared/grpc/generated/lts/v1/Rerun.ts';
+import type { RetryJobsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/RetryJobsRequest.ts';
+import { refuse } from '../../../../shared/job/field-checks.ts';
 import {
   batchWaitPrefix,
   blockedStepOf,
@@ -12,9 +12,9 @@ import {
   partsObstacle,
   partsWaitPrefix,
   unsavedStepOf,
-} from '../../../../shared/workflow/journal.js';
-import { obstacle, type PlanRow } from '../../../../shared/rerun/plan.js';
-import type { InstanceRow } from '../../store/status-store.js';
+} from '../../../../shared/workflow/journal.ts';
+import { obstacle, type PlanRow } from '../../../../shared/rerun/plan.ts';
+import type { InstanceRow } from '../../store/status-store.ts';
 
 const succeededText = 'the run has succeeded, so its durable steps would all run again';
 const maxNames = 5;

@@ -1,13 +1,13 @@
 /* A rerun has the current job of its schedule. These checks keep an edit of it from repeating shards that have succeeded. */
 import { isDeepStrictEqual } from 'node:util';
-import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { Job, Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { Sharding__Output } from '../../../../shared/grpc/generated/lts/v1/Sharding.js';
-import { fieldsWhere } from '../../../../shared/job/job-fields.js';
-import { shardCount } from '../../../../shared/job/sharding.js';
-import { hasParts } from '../../core/queue/part-pages.js';
-import { findPart } from '../../core/queue/find-part.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { Job, Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { Sharding__Output } from '../../../../shared/grpc/generated/lts/v1/Sharding.ts';
+import { fieldsWhere } from '../../../../shared/job/job-fields.ts';
+import { shardCount } from '../../../../shared/job/sharding.ts';
+import { hasParts } from '../../core/queue/part-pages.ts';
+import { findPart } from '../../core/queue/find-part.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 
 type Store = WithStatus<'findSchedule' | 'findInstance' | 'listByIds'>;
 

@@ -3,25 +3,25 @@
  * work that only the old ones would keep.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { Job__Output as Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { Rerun } from '../../../../shared/grpc/generated/lts/v1/Rerun.js';
-import type { Step__Output as Step } from '../../../../shared/grpc/generated/lts/v1/Step.js';
-import { stepOfPart } from '../../../../shared/workflow/changed-steps.js';
-import { readJournal } from '../../../../shared/workflow/journal.js';
-import { withFollowers } from '../../../../shared/workflow/order-steps.js';
-import { type StepRerun, planWorkflowRerun } from '../../../../shared/rerun/plan-workflow.js';
-import { planSteps } from '../../../../shared/workflow/plan-steps.js';
-import { withItemSteps } from '../../../../shared/workflow/step-items.js';
-import { type EarlierSteps, withSteps } from '../../../../shared/rerun/repeated-steps.js';
-import { obstacle, type PlanRow, remark } from '../../../../shared/rerun/plan.js';
-import { hasSavedWork, type ObstacleStore, runElsewhere } from '../../core/history/done-work.js';
-import { hasParts } from '../../core/queue/part-pages.js';
-import { type StepPart, stepParts } from '../../core/reads/stored-steps.js';
-import { withRepeated } from '../../store/find-runs.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import { shardedWorkOf } from './edited-shards.js';
-import { jobOf } from '../waiting/run-state.js';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { Job__Output as Job } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { Rerun } from '../../../../shared/grpc/generated/lts/v1/Rerun.ts';
+import type { Step__Output as Step } from '../../../../shared/grpc/generated/lts/v1/Step.ts';
+import { stepOfPart } from '../../../../shared/workflow/changed-steps.ts';
+import { readJournal } from '../../../../shared/workflow/journal.ts';
+import { withFollowers } from '../../../../shared/workflow/order-steps.ts';
+import { type StepRerun, planWorkflowRerun } from '../../../../shared/rerun/plan-workflow.ts';
+import { planSteps } from '../../../../shared/workflow/plan-steps.ts';
+import { withItemSteps } from '../../../../shared/workflow/step-items.ts';
+import { type EarlierSteps, withSteps } from '../../../../shared/rerun/repeated-steps.ts';
+import { obstacle, type PlanRow, remark } from '../../../../shared/rerun/plan.ts';
+import { hasSavedWork, type ObstacleStore, runElsewhere } from '../../core/history/done-work.ts';
+import { hasParts } from '../../core/queue/part-pages.ts';
+import { type StepPart, stepParts } from '../../core/reads/stored-steps.ts';
+import { withRepeated } from '../../store/find-runs.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import { shardedWorkOf } from './edited-shards.ts';
+import { jobOf } from '../waiting/run-state.ts';
 
 /** One workflow, which may be nested, with its current steps. */
 interface Level {

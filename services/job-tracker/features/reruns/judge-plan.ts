@@ -1,6 +1,6 @@
-import { adviceFor, type Consent } from '../../../../shared/errors/force-advice.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { bounded, forceReasonsOf, type PlanRow, textsOf, withoutAdvice } from '../../../../shared/rerun/plan.js';
+import { adviceFor, type Consent } from '../../../../shared/errors/force-advice.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { bounded, forceReasonsOf, type PlanRow, textsOf, withoutAdvice } from '../../../../shared/rerun/plan.ts';
 
 /** Room for a list of reasons. A gRPC status keeps 1,024 characters, and must end with the advice. */
 const maxListLength = 750;

@@ -1,7 +1,7 @@
 /* Finds work that a worker has reported as done after the tracker had given up its attempt. */
-import { completedDespiteCancel } from '../../../../shared/job/failure-output.js';
-import { partPages } from '../../core/queue/part-pages.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
+import { completedDespiteCancel } from '../../../../shared/job/failure-output.ts';
+import { partPages } from '../../core/queue/part-pages.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 
 /** Whether a run without success may have lost an attempt. Only such a run is worth a read of its attempts. */
 function mayHaveLateSuccess({ state, attempts, lostTimes }: InstanceRow): boolean {

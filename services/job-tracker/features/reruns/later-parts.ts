@@ -1,14 +1,14 @@
 /* Finds the runs that have taken the place of a step, shard or part: by a rerun of it, or of any run around it. */
-import { stepOfPart } from '../../../../shared/workflow/changed-steps.js';
-import { hasSavedSteps } from '../../../../shared/workflow/journal.js';
-import { contentHashOf } from '../../../../shared/workflow/part-content.js';
-import { taskOfStep } from '../../../../shared/workflow/step-elsewhere.js';
-import { PartPositions, placeOf } from '../../core/history/part-positions.js';
-import { enclosingRunOf } from '../../core/reads/enclosing-run.js';
-import { partsNamed } from '../../core/queue/find-part.js';
-import { withReruns } from '../../store/find-runs.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import { jobOf } from '../waiting/run-state.js';
+import { stepOfPart } from '../../../../shared/workflow/changed-steps.ts';
+import { hasSavedSteps } from '../../../../shared/workflow/journal.ts';
+import { contentHashOf } from '../../../../shared/workflow/part-content.ts';
+import { taskOfStep } from '../../../../shared/workflow/step-elsewhere.ts';
+import { PartPositions, placeOf } from '../../core/history/part-positions.ts';
+import { enclosingRunOf } from '../../core/reads/enclosing-run.ts';
+import { partsNamed } from '../../core/queue/find-part.ts';
+import { withReruns } from '../../store/find-runs.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import { jobOf } from '../waiting/run-state.ts';
 
 type Store = WithStatus<'findInstance' | 'findJobs' | 'listByIds' | 'findStates'>;
 

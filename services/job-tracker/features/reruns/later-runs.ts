@@ -1,9 +1,9 @@
 import { hash } from 'node:crypto';
-import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { periodOfRow } from '../../core/reads/run-periods.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import { runsEachPeriodOnce } from './rival-runs.js';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { periodOfRow } from '../../core/reads/run-periods.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import { runsEachPeriodOnce } from './rival-runs.ts';
 
 type Store = WithStatus<'findInstance' | 'listInstances' | 'findSchedule' | 'findJobs' | 'findPastPeriods'>;
 

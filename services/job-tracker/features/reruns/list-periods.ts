@@ -4,21 +4,21 @@ import {
   type PeriodRule,
   unitFor,
   unitOfPeriod,
-} from '../../../../shared/calendar/data-period.js';
-import type { Calendars } from '../schedules/calendars/calendars.js';
-import type { Scheduler } from '../schedules/firing/scheduler.js';
-import type { OwedDeps } from './backfill-owed.js';
-import { parsePeriods } from '../../../../shared/calendar/period-names.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { PeriodSummary } from '../../../../shared/grpc/generated/lts/v1/PeriodSummary.js';
-import { refuse } from '../../../../shared/job/field-checks.js';
-import { type PeriodFacts, type RanSlots, ranSlotsOf } from '../schedules/periods/periods.js';
-import { closesPeriod, keptRuns, type LastRun } from '../../core/reads/run-periods.js';
-import { RanTimes } from '../schedules/firing/ran-times.js';
-import { type RunWithPeriod, withListedPeriods } from '../../core/reads/repairs/listed-periods.js';
-import { newestRuns } from '../../store/find-runs.js';
-import type { ScheduleRow } from '../../store/schedule-store.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
+} from '../../../../shared/calendar/data-period.ts';
+import type { Calendars } from '../schedules/calendars/calendars.ts';
+import type { Scheduler } from '../schedules/firing/scheduler.ts';
+import type { OwedDeps } from './backfill-owed.ts';
+import { parsePeriods } from '../../../../shared/calendar/period-names.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { PeriodSummary } from '../../../../shared/grpc/generated/lts/v1/PeriodSummary.ts';
+import { refuse } from '../../../../shared/job/field-checks.ts';
+import { type PeriodFacts, type RanSlots, ranSlotsOf } from '../schedules/periods/periods.ts';
+import { closesPeriod, keptRuns, type LastRun } from '../../core/reads/run-periods.ts';
+import { RanTimes } from '../schedules/firing/ran-times.ts';
+import { type RunWithPeriod, withListedPeriods } from '../../core/reads/repairs/listed-periods.ts';
+import { newestRuns } from '../../store/find-runs.ts';
+import type { ScheduleRow } from '../../store/schedule-store.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 
 export interface PeriodListDeps extends OwedDeps {
   scheduler: Pick<Scheduler, 'plans' | 'periods'>;

@@ -1,10 +1,10 @@
-import type { Rerun__Output } from '../../../../shared/grpc/generated/lts/v1/Rerun.js';
-import { planWorkflowRerun } from '../../../../shared/rerun/plan-workflow.js';
-import type { ObstacleStore } from '../../core/history/done-work.js';
-import { storedSteps } from '../../core/reads/stored-steps.js';
-import { withRepeated } from '../../store/find-runs.js';
-import type { InstanceRow } from '../../store/status-store.js';
-import { jobOf } from '../waiting/run-state.js';
+import type { Rerun__Output } from '../../../../shared/grpc/generated/lts/v1/Rerun.ts';
+import { planWorkflowRerun } from '../../../../shared/rerun/plan-workflow.ts';
+import type { ObstacleStore } from '../../core/history/done-work.ts';
+import { storedSteps } from '../../core/reads/stored-steps.ts';
+import { withRepeated } from '../../store/find-runs.ts';
+import type { InstanceRow } from '../../store/status-store.ts';
+import { jobOf } from '../waiting/run-state.ts';
 
 /** A rerun that makes up for optional steps. */
 export interface OptionalRerun {

@@ -1,10 +1,10 @@
-import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { ObstacleStore } from '../../core/history/done-work.js';
-import { closesPeriod, periodOfRow } from '../../core/reads/run-periods.js';
-import { slotOfKind } from '../schedules/periods/slots.js';
-import { parseLedger, withRepeated, withRun } from '../schedules/periods/stored-ledger.js';
-import type { QueueStore } from '../../store/queue-store.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { ObstacleStore } from '../../core/history/done-work.ts';
+import { closesPeriod, periodOfRow } from '../../core/reads/run-periods.ts';
+import { slotOfKind } from '../schedules/periods/slots.ts';
+import { parseLedger, withRepeated, withRun } from '../schedules/periods/stored-ledger.ts';
+import type { QueueStore } from '../../store/queue-store.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 
 type Store = Pick<QueueStore, 'changePastPeriods'> & ObstacleStore & WithStatus<'findPastPeriods'>;
 

@@ -1,16 +1,16 @@
 /* Finds the rejected approvals over which a user would pass by marking or skipping a step. */
-import type { Rerun } from '../../../../shared/grpc/generated/lts/v1/Rerun.js';
-import { builtInTypes } from '../../../../shared/job/built-in-jobs.js';
-import { obstacle, type PlanRow } from '../../../../shared/rerun/plan.js';
-import { stepOfPart } from '../../../../shared/workflow/changed-steps.js';
-import { rejectionText } from '../../../../shared/workflow/decision.js';
-import { planSteps } from '../../../../shared/workflow/plan-steps.js';
-import { withItemSteps } from '../../../../shared/workflow/step-items.js';
-import { jobOf } from '../waiting/run-state.js';
-import { stepParts, storedSteps } from '../../core/reads/stored-steps.js';
-import { withRepeated } from '../../store/find-runs.js';
-import type { InstanceRow } from '../../store/status-store.js';
-import { type ObstacleStore, runElsewhere } from '../../core/history/done-work.js';
+import type { Rerun } from '../../../../shared/grpc/generated/lts/v1/Rerun.ts';
+import { builtInTypes } from '../../../../shared/job/built-in-jobs.ts';
+import { obstacle, type PlanRow } from '../../../../shared/rerun/plan.ts';
+import { stepOfPart } from '../../../../shared/workflow/changed-steps.ts';
+import { rejectionText } from '../../../../shared/workflow/decision.ts';
+import { planSteps } from '../../../../shared/workflow/plan-steps.ts';
+import { withItemSteps } from '../../../../shared/workflow/step-items.ts';
+import { jobOf } from '../waiting/run-state.ts';
+import { stepParts, storedSteps } from '../../core/reads/stored-steps.ts';
+import { withRepeated } from '../../store/find-runs.ts';
+import type { InstanceRow } from '../../store/status-store.ts';
+import { type ObstacleStore, runElsewhere } from '../../core/history/done-work.ts';
 
 /** The text of a rejection, by the name of its step. */
 type Rejections = Record<string, string>;

@@ -1,13 +1,13 @@
-import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import { builtInTypes } from '../../../../shared/job/built-in-jobs.js';
-import { batchOf } from '../../../../shared/workflow/batches.js';
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { isCut } from '../../core/history/cut-hooks.js';
-import { type ObstacleStore, runElsewhere, succeededAlone, wasCutInWork } from '../../core/history/done-work.js';
-import { hasParts, partPages } from '../../core/queue/part-pages.js';
-import { numberForm } from '../../../../shared/workflow/part-id.js';
-import { type PlanRow, remark } from '../../../../shared/rerun/plan.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { builtInTypes } from '../../../../shared/job/built-in-jobs.ts';
+import { batchOf } from '../../../../shared/workflow/batches.ts';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { isCut } from '../../core/history/cut-hooks.ts';
+import { type ObstacleStore, runElsewhere, succeededAlone, wasCutInWork } from '../../core/history/done-work.ts';
+import { hasParts, partPages } from '../../core/queue/part-pages.ts';
+import { numberForm } from '../../../../shared/workflow/part-id.ts';
+import { type PlanRow, remark } from '../../../../shared/rerun/plan.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 
 const maxReadParts = 50;
 

@@ -1,9 +1,9 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { RetryJobsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/RetryJobsRequest.js';
-import type { InstanceState } from '../../store/instance-state.js';
-import type { InstanceRow } from '../../store/status-store.js';
-import { hasSavedWork, type ObstacleStore } from '../../core/history/done-work.js';
-import { choosesSteps } from './rerun-of.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { RetryJobsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/RetryJobsRequest.ts';
+import type { InstanceState } from '../../store/instance-state.ts';
+import type { InstanceRow } from '../../store/status-store.ts';
+import { hasSavedWork, type ObstacleStore } from '../../core/history/done-work.ts';
+import { choosesSteps } from './rerun-of.ts';
 
 /** The states of a run that may have done a part of its work. */
 const unfinishedStates: readonly InstanceState[] = ['FAILED', 'LOST', 'CANCELLED'];

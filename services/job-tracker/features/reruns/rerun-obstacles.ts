@@ -1,21 +1,21 @@
 /* Finds the reasons for which a rerun that keeps work could build on work that was undone, or repeat work that is done. */
-import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import { journalOf } from '../../core/queue/stored-journal.js';
-import { cutBatchPart } from './repeated-code.js';
-import { batchOf, isJobPart } from '../../../../shared/workflow/batches.js';
-import type { Rerun } from '../../../../shared/grpc/generated/lts/v1/Rerun.js';
-import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.js';
-import { PartSurvey } from '../../../../shared/workflow/part-survey.js';
-import { readJournal } from '../../../../shared/workflow/journal.js';
-import { withFollowers } from '../../../../shared/workflow/order-steps.js';
-import { planWorkflowRerun } from '../../../../shared/rerun/plan-workflow.js';
-import { proxiedStep } from '../../../../shared/workflow/step-elsewhere.js';
-import { forEachOfRun, withItemSteps } from '../../../../shared/workflow/step-items.js';
-import { obstacle, type PlanRow, remark, withoutAdvice } from '../../../../shared/rerun/plan.js';
-import { isCompletedWithoutParts, isForDeletedRun, isUnknownEnd } from '../../../../shared/job/ends/end-cause.js';
-import { leaseMsOf } from '../../core/dispatch/polling/poll-incarnation.js';
-import { reviewAdders } from '../../core/history/adding-parts.js';
-import { mayHaveCutHook } from '../../core/history/cut-hooks.js';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { journalOf } from '../../core/queue/stored-journal.ts';
+import { cutBatchPart } from './repeated-code.ts';
+import { batchOf, isJobPart } from '../../../../shared/workflow/batches.ts';
+import type { Rerun } from '../../../../shared/grpc/generated/lts/v1/Rerun.ts';
+import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.ts';
+import { PartSurvey } from '../../../../shared/workflow/part-survey.ts';
+import { readJournal } from '../../../../shared/workflow/journal.ts';
+import { withFollowers } from '../../../../shared/workflow/order-steps.ts';
+import { planWorkflowRerun } from '../../../../shared/rerun/plan-workflow.ts';
+import { proxiedStep } from '../../../../shared/workflow/step-elsewhere.ts';
+import { forEachOfRun, withItemSteps } from '../../../../shared/workflow/step-items.ts';
+import { obstacle, type PlanRow, remark, withoutAdvice } from '../../../../shared/rerun/plan.ts';
+import { isCompletedWithoutParts, isForDeletedRun, isUnknownEnd } from '../../../../shared/job/ends/end-cause.ts';
+import { leaseMsOf } from '../../core/dispatch/polling/poll-incarnation.ts';
+import { reviewAdders } from '../../core/history/adding-parts.ts';
+import { mayHaveCutHook } from '../../core/history/cut-hooks.ts';
 import {
   hasSavedWork,
   areRerunAlone,
@@ -23,13 +23,13 @@ import {
   type ObstacleStore,
   runElsewhere,
   succeededAlone,
-} from '../../core/history/done-work.js';
-import { hasParts, partOutlines, partPages, withJobs } from '../../core/queue/part-pages.js';
-import { storedSteps } from '../../core/reads/stored-steps.js';
-import { withRepeated, withReruns } from '../../store/find-runs.js';
-import type { InstanceRow, PartOutline } from '../../store/status-store.js';
-import { lateSuccess, lateSuccessOfParts } from './late-success.js';
-import { jobOf } from '../waiting/run-state.js';
+} from '../../core/history/done-work.ts';
+import { hasParts, partOutlines, partPages, withJobs } from '../../core/queue/part-pages.ts';
+import { storedSteps } from '../../core/reads/stored-steps.ts';
+import { withRepeated, withReruns } from '../../store/find-runs.ts';
+import type { InstanceRow, PartOutline } from '../../store/status-store.ts';
+import { lateSuccess, lateSuccessOfParts } from './late-success.ts';
+import { jobOf } from '../waiting/run-state.ts';
 import {
   type CurrentJob,
   currentStep,
@@ -37,10 +37,10 @@ import {
   reviewLaterSteps,
   reviewUndoneSteps,
   undoneStepsOf,
-} from './undone-work.js';
-import { durableObstacles } from './durable-rerun.js';
-import { undoingSteps } from '../../../../shared/workflow/undoes.js';
-import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.js';
+} from './undone-work.ts';
+import { durableObstacles } from './durable-rerun.ts';
+import { undoingSteps } from '../../../../shared/workflow/undoes.ts';
+import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.ts';
 
 export const gapObstacle: PlanRow[] = obstacle(
   'UNKNOWN',

@@ -1,9 +1,9 @@
-import { invalidField, LtsError } from '../../../../shared/errors/lts-error.js';
-import { quoted } from '../../../../shared/errors/quoted.js';
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { Rerun__Output } from '../../../../shared/grpc/generated/lts/v1/Rerun.js';
-import type { RetryJobsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/RetryJobsRequest.js';
-import { withItemSteps } from '../../../../shared/workflow/step-items.js';
+import { invalidField, LtsError } from '../../../../shared/errors/lts-error.ts';
+import { quoted } from '../../../../shared/errors/quoted.ts';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { Rerun__Output } from '../../../../shared/grpc/generated/lts/v1/Rerun.ts';
+import type { RetryJobsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/RetryJobsRequest.ts';
+import { withItemSteps } from '../../../../shared/workflow/step-items.ts';
 
 type Chosen = Pick<RetryJobsRequest__Output, 'from_steps' | 'succeeded_steps' | 'skipped_steps'>;
 

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import type { InstanceRow } from '../../store/status-store.js';
-import { type ReadPage, RerunOrder, tokenForm } from './rerun-order.js';
+import type { InstanceRow } from '../../store/status-store.ts';
+import { type ReadPage, RerunOrder, tokenForm } from './rerun-order.ts';
 
 it('yields each run once and oldest first, wherever a call ends, and none that arrives meanwhile', async () => {
   const small = fc.integer({ min: 1, max: 7 });

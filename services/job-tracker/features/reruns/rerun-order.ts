@@ -1,4 +1,4 @@
-import type { InstanceRow } from '../../store/status-store.js';
+import type { InstanceRow } from '../../store/status-store.ts';
 
 /** Reads the matching runs that arrived before a sequence number, newest first. */
 export type ReadPage = (before: number | undefined) => Promise<{ rows: InstanceRow[]; nextBefore: number | undefined }>;

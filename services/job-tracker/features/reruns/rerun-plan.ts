@@ -1,10 +1,10 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { journalOf } from '../../core/queue/stored-journal.js';
-import { isCompletedWithoutParts } from '../../../../shared/job/ends/end-cause.js';
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { Rerun } from '../../../../shared/grpc/generated/lts/v1/Rerun.js';
-import type { RetryJobsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/RetryJobsRequest.js';
-import { readJournal } from '../../../../shared/workflow/journal.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { journalOf } from '../../core/queue/stored-journal.ts';
+import { isCompletedWithoutParts } from '../../../../shared/job/ends/end-cause.ts';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { Rerun } from '../../../../shared/grpc/generated/lts/v1/Rerun.ts';
+import type { RetryJobsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/RetryJobsRequest.ts';
+import { readJournal } from '../../../../shared/workflow/journal.ts';
 import {
   forceReasonsOf,
   listed,
@@ -12,21 +12,21 @@ import {
   type PlanRow,
   remark,
   withoutAdvice,
-} from '../../../../shared/rerun/plan.js';
-import { enclosingRunOf } from '../../core/reads/enclosing-run.js';
-import { storedSteps } from '../../core/reads/stored-steps.js';
-import { withRepeated, withReruns } from '../../store/find-runs.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import { durableRerunOf } from './durable-rerun.js';
-import { type EditedShards, editedShards } from './edited-shards.js';
-import { editedSteps } from './edited-steps.js';
-import { lateSuccess } from './late-success.js';
-import { supersededPart } from './later-parts.js';
-import { type OptionalRerun, optionalRerunOf } from './optional-steps.js';
-import { cutPart, repeatedCode } from './repeated-code.js';
-import { choosesSteps, rerunOf } from './rerun-of.js';
-import { addedPartsObstacle, addersIn } from '../../core/history/adding-parts.js';
-import { hasSavedWork, type ObstacleStore } from '../../core/history/done-work.js';
+} from '../../../../shared/rerun/plan.ts';
+import { enclosingRunOf } from '../../core/reads/enclosing-run.ts';
+import { storedSteps } from '../../core/reads/stored-steps.ts';
+import { withRepeated, withReruns } from '../../store/find-runs.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import { durableRerunOf } from './durable-rerun.ts';
+import { type EditedShards, editedShards } from './edited-shards.ts';
+import { editedSteps } from './edited-steps.ts';
+import { lateSuccess } from './late-success.ts';
+import { supersededPart } from './later-parts.ts';
+import { type OptionalRerun, optionalRerunOf } from './optional-steps.ts';
+import { cutPart, repeatedCode } from './repeated-code.ts';
+import { choosesSteps, rerunOf } from './rerun-of.ts';
+import { addedPartsObstacle, addersIn } from '../../core/history/adding-parts.ts';
+import { hasSavedWork, type ObstacleStore } from '../../core/history/done-work.ts';
 import {
   gapObstacle,
   hasFailedForGap,
@@ -37,15 +37,15 @@ import {
   runnerObstacles,
   stepsOf,
   unconfirmedReplay,
-} from './rerun-obstacles.js';
-import { jobOf } from '../waiting/run-state.js';
-import { reviewUndoneAround } from './undone-around.js';
-import { currentJobOf, currentStep, type HandlerEntries, reviewHandler } from './undone-work.js';
-import { withdrawnRerun } from '../../core/history/withdrawn-rerun.js';
-import { cutOff, maxParts, WorkRows } from './work-rows.js';
-import { hasParts } from '../../core/queue/part-pages.js';
-import { findRejections, overruledIn, rejectionRows } from './rejections.js';
-import { unfinishedUndos } from './unfinished-undos.js';
+} from './rerun-obstacles.ts';
+import { jobOf } from '../waiting/run-state.ts';
+import { reviewUndoneAround } from './undone-around.ts';
+import { currentJobOf, currentStep, type HandlerEntries, reviewHandler } from './undone-work.ts';
+import { withdrawnRerun } from '../../core/history/withdrawn-rerun.ts';
+import { cutOff, maxParts, WorkRows } from './work-rows.ts';
+import { hasParts } from '../../core/queue/part-pages.ts';
+import { findRejections, overruledIn, rejectionRows } from './rejections.ts';
+import { unfinishedUndos } from './unfinished-undos.ts';
 
 type Store = ObstacleStore & WithStatus<'findSchedule' | 'listInstances' | 'countMessages'>;
 

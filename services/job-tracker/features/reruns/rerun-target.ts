@@ -1,15 +1,15 @@
 /* Finds the run that a rerun repeats, and the id that it gets. */
-import { derivedId } from '../../../../shared/ids.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { RetryJobsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/RetryJobsRequest.js';
-import { jobOf } from '../waiting/run-state.js';
-import { checkCoverage } from '../schedules/edits/period-coverage.js';
-import { hasFailed } from '../../core/reads/failure-cause.js';
-import { rerunIdOf } from '../../store/rerun-id.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import { mayHaveDoneWork, type ObstacleStore } from '../../core/history/done-work.js';
-import { hasDroppedWork } from '../../core/history/withdrawn-rerun.js';
-import { runsEachPeriodOnce } from './rival-runs.js';
+import { derivedId } from '../../../../shared/ids.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { RetryJobsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/RetryJobsRequest.ts';
+import { jobOf } from '../waiting/run-state.ts';
+import { checkCoverage } from '../schedules/edits/period-coverage.ts';
+import { hasFailed } from '../../core/reads/failure-cause.ts';
+import { rerunIdOf } from '../../store/rerun-id.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import { mayHaveDoneWork, type ObstacleStore } from '../../core/history/done-work.ts';
+import { hasDroppedWork } from '../../core/history/withdrawn-rerun.ts';
+import { runsEachPeriodOnce } from './rival-runs.ts';
 
 type Store = ObstacleStore & WithStatus<'findSchedule' | 'findPastPeriods'>;
 

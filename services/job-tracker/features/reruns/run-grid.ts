@@ -1,10 +1,10 @@
-import { lruCache } from '../../../../shared/lru-cache.js';
-import { nameOfBounds } from '../../../../shared/calendar/period-names.js';
-import type { PeriodSummary } from '../../../../shared/grpc/generated/lts/v1/PeriodSummary.js';
-import type { RunSummary } from '../../../../shared/grpc/generated/lts/v1/RunSummary.js';
-import { builtInTypes } from '../../../../shared/job/built-in-jobs.js';
-import { storedSteps } from '../../core/reads/stored-steps.js';
-import type { InstanceRow } from '../../store/status-store.js';
+import { lruCache } from '../../../../shared/lru-cache.ts';
+import { nameOfBounds } from '../../../../shared/calendar/period-names.ts';
+import type { PeriodSummary } from '../../../../shared/grpc/generated/lts/v1/PeriodSummary.ts';
+import type { RunSummary } from '../../../../shared/grpc/generated/lts/v1/RunSummary.ts';
+import { builtInTypes } from '../../../../shared/job/built-in-jobs.ts';
+import { storedSteps } from '../../core/reads/stored-steps.ts';
+import type { InstanceRow } from '../../store/status-store.ts';
 import {
   type ListedPeriod,
   listPeriods,
@@ -12,7 +12,7 @@ import {
   readRuns,
   readSchedule,
   recentCount,
-} from './list-periods.js';
+} from './list-periods.ts';
 
 type Cells = Pick<PeriodSummary, 'run' | 'steps'>;
 

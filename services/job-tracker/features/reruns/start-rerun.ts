@@ -1,25 +1,25 @@
 /* Stores the new run of a rerun: as a manual run of its schedule, or as a single job. */
-import { LtsError, toLtsError } from '../../../../shared/errors/lts-error.js';
-import { type Reason, reasons } from '../../../../shared/errors/reasons.js';
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { RetriedJob } from '../../../../shared/grpc/generated/lts/v1/RetriedJob.js';
-import type { SubmitResult } from '../../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { asRepeated, decodeJob, encodeJob, withInstanceId } from '../../../../shared/grpc/codecs/job-codec.js';
-import { isSchedule } from '../../../../shared/job/check-schedule.js';
-import { jobFieldNamed } from '../../../../shared/job/job-fields.js';
-import { unknownField } from '../../../../shared/job/unknown-field.js';
-import { fixedPeriodOf } from '../../../../shared/calendar/data-period.js';
-import { withLinkedTrace } from '../../../../shared/trace/job-bytes.js';
-import { closesPeriod, periodOfRow } from '../../core/reads/run-periods.js';
-import type { InstanceRow } from '../../store/status-store.js';
-import type { TriggerOrder } from '../schedules/edits/trigger-order.js';
-import { taskOfStep } from '../../../../shared/workflow/step-elsewhere.js';
-import { type RerunPlan } from './rerun-plan.js';
-import { jobOf } from '../waiting/run-state.js';
-import { type RerunTarget } from './rerun-target.js';
-import type { RerunDeps } from './rerun-many.js';
-import { workKeyOf } from './later-runs.js';
-import type { NewRerun } from '../../core/admit/job-admission.js';
+import { LtsError, toLtsError } from '../../../../shared/errors/lts-error.ts';
+import { type Reason, reasons } from '../../../../shared/errors/reasons.ts';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { RetriedJob } from '../../../../shared/grpc/generated/lts/v1/RetriedJob.ts';
+import type { SubmitResult } from '../../../../shared/grpc/generated/lts/v1/SubmitResult.ts';
+import { asRepeated, decodeJob, encodeJob, withInstanceId } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { isSchedule } from '../../../../shared/job/check-schedule.ts';
+import { jobFieldNamed } from '../../../../shared/job/job-fields.ts';
+import { unknownField } from '../../../../shared/job/unknown-field.ts';
+import { fixedPeriodOf } from '../../../../shared/calendar/data-period.ts';
+import { withLinkedTrace } from '../../../../shared/trace/job-bytes.ts';
+import { closesPeriod, periodOfRow } from '../../core/reads/run-periods.ts';
+import type { InstanceRow } from '../../store/status-store.ts';
+import type { TriggerOrder } from '../schedules/edits/trigger-order.ts';
+import { taskOfStep } from '../../../../shared/workflow/step-elsewhere.ts';
+import { type RerunPlan } from './rerun-plan.ts';
+import { jobOf } from '../waiting/run-state.ts';
+import { type RerunTarget } from './rerun-target.ts';
+import type { RerunDeps } from './rerun-many.ts';
+import { workKeyOf } from './later-runs.ts';
+import type { NewRerun } from '../../core/admit/job-admission.ts';
 
 export type Outcome = Omit<RetriedJob, 'instance'>;
 

@@ -1,17 +1,17 @@
 /* Reviews the retry of a step, shard or part by its own id against the steps that have undone work around it. */
-import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.js';
-import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.js';
-import { obstacle, type PlanRow, withoutAdvice } from '../../../../shared/rerun/plan.js';
-import { stepOfPart } from '../../../../shared/workflow/changed-steps.js';
-import { withFollowers } from '../../../../shared/workflow/order-steps.js';
-import { forEachOfRun, withItemSteps } from '../../../../shared/workflow/step-items.js';
-import { declaredUndoes } from '../../../../shared/workflow/undoes.js';
-import { jobOf } from '../waiting/run-state.js';
-import { enclosingRunOf } from '../../core/reads/enclosing-run.js';
-import { type StepPart, storedSteps } from '../../core/reads/stored-steps.js';
-import { withReruns } from '../../store/find-runs.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import { hasSavedWork, type ObstacleStore } from '../../core/history/done-work.js';
+import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.ts';
+import type { Workflow } from '../../../../shared/grpc/generated/lts/v1/Workflow.ts';
+import { obstacle, type PlanRow, withoutAdvice } from '../../../../shared/rerun/plan.ts';
+import { stepOfPart } from '../../../../shared/workflow/changed-steps.ts';
+import { withFollowers } from '../../../../shared/workflow/order-steps.ts';
+import { forEachOfRun, withItemSteps } from '../../../../shared/workflow/step-items.ts';
+import { declaredUndoes } from '../../../../shared/workflow/undoes.ts';
+import { jobOf } from '../waiting/run-state.ts';
+import { enclosingRunOf } from '../../core/reads/enclosing-run.ts';
+import { type StepPart, storedSteps } from '../../core/reads/stored-steps.ts';
+import { withReruns } from '../../store/find-runs.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import { hasSavedWork, type ObstacleStore } from '../../core/history/done-work.ts';
 import {
   type CurrentJob,
   currentJobOf,
@@ -20,7 +20,7 @@ import {
   reviewLaterSteps,
   undoneFact,
   undoneStepsOf,
-} from './undone-work.js';
+} from './undone-work.ts';
 
 type Store = ObstacleStore & WithStatus<'findSchedule'>;
 

@@ -3,17 +3,17 @@
  * whether it does, is an obstacle to going on. `undoes` counts from the definition that ran and from the current one, so that it can be
  * set after the failure. If they disagree, true wins.
  */
-import { type Failure, failureInput } from '../../../../shared/definitions/failure.js';
-import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { FailureHandler } from '../../../../shared/grpc/generated/lts/v1/FailureHandler.js';
-import type { Job, Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.js';
-import { declaredUndoes, followsFailure } from '../../../../shared/workflow/undoes.js';
-import { obstacle, type PlanRow } from '../../../../shared/rerun/plan.js';
-import type { ObstacleStore } from '../../core/history/done-work.js';
-import { hasParts } from '../../core/queue/part-pages.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import { jobOf } from '../waiting/run-state.js';
+import { type Failure, failureInput } from '../../../../shared/definitions/failure.ts';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { FailureHandler } from '../../../../shared/grpc/generated/lts/v1/FailureHandler.ts';
+import type { Job, Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.ts';
+import { declaredUndoes, followsFailure } from '../../../../shared/workflow/undoes.ts';
+import { obstacle, type PlanRow } from '../../../../shared/rerun/plan.ts';
+import type { ObstacleStore } from '../../core/history/done-work.ts';
+import { hasParts } from '../../core/queue/part-pages.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import { jobOf } from '../waiting/run-state.ts';
 
 /** A job or the job of a step, as its schedule has it now. Missing without a schedule. */
 export type CurrentJob = Job | null | undefined;

@@ -1,10 +1,10 @@
-import { obstacle, type PlanRow } from '../../../../shared/rerun/plan.js';
-import { undoingSteps } from '../../../../shared/workflow/undoes.js';
-import { jobOf } from '../waiting/run-state.js';
-import { storedSteps } from '../../core/reads/stored-steps.js';
-import { withReruns } from '../../store/find-runs.js';
-import type { InstanceRow } from '../../store/status-store.js';
-import { type ObstacleStore, succeededAlone } from '../../core/history/done-work.js';
+import { obstacle, type PlanRow } from '../../../../shared/rerun/plan.ts';
+import { undoingSteps } from '../../../../shared/workflow/undoes.ts';
+import { jobOf } from '../waiting/run-state.ts';
+import { storedSteps } from '../../core/reads/stored-steps.ts';
+import { withReruns } from '../../store/find-runs.ts';
+import type { InstanceRow } from '../../store/status-store.ts';
+import { type ObstacleStore, succeededAlone } from '../../core/history/done-work.ts';
 
 /**
  * Returns an obstacle for each step of a workflow that should have undone work and has not succeeded. That work may or may

@@ -1,24 +1,24 @@
 /* Lists the work that a rerun keeps and runs. It decides nothing, and names only work of the rerun's own group. */
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { journalOf } from '../../core/queue/stored-journal.js';
-import { isCutOff } from './repeated-code.js';
-import type { Rerun } from '../../../../shared/grpc/generated/lts/v1/Rerun.js';
-import { builtInTypes } from '../../../../shared/job/built-in-jobs.js';
-import { type Fate, forceReasonsOf, listed, type PlanRow } from '../../../../shared/rerun/plan.js';
-import { batchWaitPrefix, isFailure, partsWaitPrefix } from '../../../../shared/workflow/journal.js';
-import { numberForm } from '../../../../shared/workflow/part-id.js';
-import type { BegunStep } from '../../../../shared/workflow/plan-steps.js';
-import { remainingSteps } from '../../../../shared/workflow/predict-steps.js';
-import { proxiedStep } from '../../../../shared/workflow/step-elsewhere.js';
-import { batchOf } from '../../../../shared/workflow/batches.js';
-import { jobOf } from '../waiting/run-state.js';
-import { partPages } from '../../core/queue/part-pages.js';
-import { addersIn } from '../../core/history/adding-parts.js';
-import { type ObstacleStore, succeededAlone } from '../../core/history/done-work.js';
-import { withRepeated } from '../../store/find-runs.js';
-import { rerunIdOf } from '../../store/rerun-id.js';
-import type { InstanceRow } from '../../store/status-store.js';
-import { plannedSteps } from './edited-steps.js';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { journalOf } from '../../core/queue/stored-journal.ts';
+import { isCutOff } from './repeated-code.ts';
+import type { Rerun } from '../../../../shared/grpc/generated/lts/v1/Rerun.ts';
+import { builtInTypes } from '../../../../shared/job/built-in-jobs.ts';
+import { type Fate, forceReasonsOf, listed, type PlanRow } from '../../../../shared/rerun/plan.ts';
+import { batchWaitPrefix, isFailure, partsWaitPrefix } from '../../../../shared/workflow/journal.ts';
+import { numberForm } from '../../../../shared/workflow/part-id.ts';
+import type { BegunStep } from '../../../../shared/workflow/plan-steps.ts';
+import { remainingSteps } from '../../../../shared/workflow/predict-steps.ts';
+import { proxiedStep } from '../../../../shared/workflow/step-elsewhere.ts';
+import { batchOf } from '../../../../shared/workflow/batches.ts';
+import { jobOf } from '../waiting/run-state.ts';
+import { partPages } from '../../core/queue/part-pages.ts';
+import { addersIn } from '../../core/history/adding-parts.ts';
+import { type ObstacleStore, succeededAlone } from '../../core/history/done-work.ts';
+import { withRepeated } from '../../store/find-runs.ts';
+import { rerunIdOf } from '../../store/rerun-id.ts';
+import type { InstanceRow } from '../../store/status-store.ts';
+import { plannedSteps } from './edited-steps.ts';
 
 /** Maximum number of parts that a plan counts, for a named run and for each run of a filter. */
 export const maxParts = { named: 20_000, inBulk: 1_000 } as const;

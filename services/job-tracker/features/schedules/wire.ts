@@ -1,15 +1,15 @@
-import type { Core } from '../../core/wire.js';
-import { Enrollment } from './admit/enrollment.js';
-import { ScheduleAdmission } from './admit/schedule-admission.js';
-import { Calendars } from './calendars/calendars.js';
-import { ScheduleControl } from './edits/schedule-control.js';
-import { WorkerStarts } from './edits/worker-starts.js';
-import { GuardedRuns } from './firing/guarded-runs.js';
-import { Scheduler } from './firing/scheduler.js';
-import { Followers } from './followers/followers.js';
-import { ScheduleCheck } from './upkeep/check-schedules.js';
-import { LastRuns } from './upkeep/last-runs.js';
-import type { TrackerPorts } from '../../tracker-ports.js';
+import type { Core } from '../../core/wire.ts';
+import { Enrollment } from './admit/enrollment.ts';
+import { ScheduleAdmission } from './admit/schedule-admission.ts';
+import { Calendars } from './calendars/calendars.ts';
+import { ScheduleControl } from './edits/schedule-control.ts';
+import { WorkerStarts } from './edits/worker-starts.ts';
+import { GuardedRuns } from './firing/guarded-runs.ts';
+import { Scheduler } from './firing/scheduler.ts';
+import { Followers } from './followers/followers.ts';
+import { ScheduleCheck } from './upkeep/check-schedules.ts';
+import { LastRuns } from './upkeep/last-runs.ts';
+import type { TrackerPorts } from '../../tracker-ports.ts';
 
 /** The components that accept, fire and change schedules. */
 export interface Schedules {

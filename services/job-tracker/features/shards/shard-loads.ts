@@ -6,25 +6,25 @@
  * counts while it runs, in memory. Each call balances all schedules but keeps only the nodes of its own job. So a job gives
  * a new worker just its share, and one that does not run during a drain has not moved afterwards.
  */
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { PlacedShard__Output } from '../../../../shared/grpc/generated/lts/v1/PlacedShard.js';
-import type { PlaceShardsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/PlaceShardsRequest.js';
-import { isId } from '../../../../shared/ids.js';
-import { isSchedule } from '../../../../shared/job/check-schedule.js';
-import { listOf, message, refuse, shortText, whole } from '../../../../shared/job/field-checks.js';
-import { groupCheck } from '../../../../shared/job/job-names.js';
-import { allocationOf, loadOf, maxShards } from '../../../../shared/job/sharding.js';
-import { balanceShards, eligibleNodes, type LoadedShard } from '../../../../shared/shards/balance-shards.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { WorkerDirectory } from '../../core/dispatch/worker-directory.js';
-import type { Ownership } from '../../core/ownership/ownership.js';
-import type { GroupQueue, OwnedGroups } from '../../core/queue/owned-groups.js';
-import { shardRuleOf, workersFor } from '../../core/reads/fitting-workers.js';
-import type { PlacementRule } from '../../store/placement-rule.js';
-import type { WithStatus } from '../../store/status-store.js';
-import type { Catalog, DocumentKind } from '../../store/catalog/catalog.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { PlacedShard__Output } from '../../../../shared/grpc/generated/lts/v1/PlacedShard.ts';
+import type { PlaceShardsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/PlaceShardsRequest.ts';
+import { isId } from '../../../../shared/ids.ts';
+import { isSchedule } from '../../../../shared/job/check-schedule.ts';
+import { listOf, message, refuse, shortText, whole } from '../../../../shared/job/field-checks.ts';
+import { groupCheck } from '../../../../shared/job/job-names.ts';
+import { allocationOf, loadOf, maxShards } from '../../../../shared/job/sharding.ts';
+import { balanceShards, eligibleNodes, type LoadedShard } from '../../../../shared/shards/balance-shards.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { WorkerDirectory } from '../../core/dispatch/worker-directory.ts';
+import type { Ownership } from '../../core/ownership/ownership.ts';
+import type { GroupQueue, OwnedGroups } from '../../core/queue/owned-groups.ts';
+import { shardRuleOf, workersFor } from '../../core/reads/fitting-workers.ts';
+import type { PlacementRule } from '../../store/placement-rule.ts';
+import type { WithStatus } from '../../store/status-store.ts';
+import type { Catalog, DocumentKind } from '../../store/catalog/catalog.ts';
 
 export interface ShardLoadDeps {
   store: WithStatus<'findJobs' | 'findSchedule'>;

@@ -4,13 +4,13 @@
  * ever offered one: that may have `before` and `after`, and be restarting. Those types are a document of the catalog.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { builtInTypes } from '../../../../shared/job/built-in-jobs.js';
-import type { Dispatcher } from '../../core/dispatch/dispatcher.js';
-import type { GroupWorkers } from '../../core/dispatch/group-workers.js';
-import type { Worker } from '../../core/dispatch/worker.js';
-import type { WorkerDirectory } from '../../core/dispatch/worker-directory.js';
-import type { OwnedGroups } from '../../core/queue/owned-groups.js';
-import type { Catalog, DocumentKind } from '../../store/catalog/catalog.js';
+import { builtInTypes } from '../../../../shared/job/built-in-jobs.ts';
+import type { Dispatcher } from '../../core/dispatch/dispatcher.ts';
+import type { GroupWorkers } from '../../core/dispatch/group-workers.ts';
+import type { Worker } from '../../core/dispatch/worker.ts';
+import type { WorkerDirectory } from '../../core/dispatch/worker-directory.ts';
+import type { OwnedGroups } from '../../core/queue/owned-groups.ts';
+import type { Catalog, DocumentKind } from '../../store/catalog/catalog.ts';
 
 /** By group. */
 const ownCuts: DocumentKind<string[]> = 'own-cuts';

@@ -1,6 +1,6 @@
-import type { Core } from '../../core/wire.js';
-import { ShardLoads } from './shard-loads.js';
-import { SharedCoordinators } from './shared-coordinators.js';
+import type { Core } from '../../core/wire.ts';
+import { ShardLoads } from './shard-loads.ts';
+import { SharedCoordinators } from './shared-coordinators.ts';
 
 /** The components that help workers to cut jobs into shards. */
 export interface Shards {

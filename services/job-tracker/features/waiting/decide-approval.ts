@@ -1,14 +1,14 @@
-import { invalidField, LtsError } from '../../../../shared/errors/lts-error.js';
-import { quoted } from '../../../../shared/errors/quoted.js';
-import type { ChangeWorkflowRequest__Output } from '../../../../shared/grpc/generated/lts/v1/ChangeWorkflowRequest.js';
-import { text } from '../../../../shared/job/field-checks.js';
-import { type Decision, decisionSignal, readDecision } from '../../../../shared/job/run-state.js';
-import { withItemSteps } from '../../../../shared/workflow/step-items.js';
-import { storedSteps } from '../../core/reads/stored-steps.js';
-import type { InstanceRow } from '../../store/status-store.js';
-import { requireStartAround } from '../../core/reads/require-start-around.js';
-import { jobOf, type RunStateDeps } from './run-state.js';
-import { storeSignal } from './pass-signals.js';
+import { invalidField, LtsError } from '../../../../shared/errors/lts-error.ts';
+import { quoted } from '../../../../shared/errors/quoted.ts';
+import type { ChangeWorkflowRequest__Output } from '../../../../shared/grpc/generated/lts/v1/ChangeWorkflowRequest.ts';
+import { text } from '../../../../shared/job/field-checks.ts';
+import { type Decision, decisionSignal, readDecision } from '../../../../shared/job/run-state.ts';
+import { withItemSteps } from '../../../../shared/workflow/step-items.ts';
+import { storedSteps } from '../../core/reads/stored-steps.ts';
+import type { InstanceRow } from '../../store/status-store.ts';
+import { requireStartAround } from '../../core/reads/require-start-around.ts';
+import { jobOf, type RunStateDeps } from './run-state.ts';
+import { storeSignal } from './pass-signals.ts';
 
 /**
  * Approves or rejects a run that waits for it, or that step of a workflow. The first decision stays, and only the same

@@ -1,6 +1,6 @@
-import type { Searches } from '../../core/reads/searches.js';
-import { newestRuns } from '../../store/find-runs.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
+import type { Searches } from '../../core/reads/searches.ts';
+import { newestRuns } from '../../store/find-runs.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 
 /** Number of earlier runs of a task whose message ids count. */
 const checkedRuns = 20;

@@ -1,14 +1,14 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { ReceivedOf, ReplyOf } from '../../../../shared/grpc/methods.js';
-import { pageSize } from '../../../../shared/grpc/pages.js';
-import { newId } from '../../../../shared/ids.js';
-import { listOf, matching, refuse } from '../../../../shared/job/field-checks.js';
-import { maxSignals, maxUnreadMessages, messageIdCheck, signalNameCheck } from '../../../../shared/job/run-state.js';
-import { findInstance } from '../../core/reads/find-instance.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import type { EarlierRuns } from './earlier-runs.js';
-import { commit } from './pass-signals.js';
-import { findReceiver, type RunStateDeps } from './run-state.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { ReceivedOf, ReplyOf } from '../../../../shared/grpc/methods.ts';
+import { pageSize } from '../../../../shared/grpc/pages.ts';
+import { newId } from '../../../../shared/ids.ts';
+import { listOf, matching, refuse } from '../../../../shared/job/field-checks.ts';
+import { maxSignals, maxUnreadMessages, messageIdCheck, signalNameCheck } from '../../../../shared/job/run-state.ts';
+import { findInstance } from '../../core/reads/find-instance.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import type { EarlierRuns } from './earlier-runs.ts';
+import { commit } from './pass-signals.ts';
+import { findReceiver, type RunStateDeps } from './run-state.ts';
 
 export type MessageDeps = RunStateDeps & { store: WithStatus<'listMessages'> };
 

@@ -1,21 +1,21 @@
-import { builtInTypes } from '../../../../shared/job/built-in-jobs.js';
-import type { SendMessage } from '../../store/journal-store.js';
-import { liveStates } from '../../../../shared/job/run-states.js';
-import { readGivenFields } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { Admission } from '../../core/admit/admission.js';
-import type { Ownership } from '../../core/ownership/ownership.js';
-import type { CommitPipeline } from '../../core/queue/commit-pipeline.js';
-import type { FollowCommits } from '../../core/queue/follow-commits.js';
-import type { OwnedGroups } from '../../core/queue/owned-groups.js';
-import { partPages } from '../../core/queue/part-pages.js';
-import { jobOfProxy } from '../../core/queue/proxies.js';
-import { ownsParts } from '../../core/queue/running-parts.js';
-import type { Rest } from '../../store/key-store.js';
-import type { Save, See, Signal, SignalOutcome } from '../../store/run-state-store.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import type { OutcomeOf } from '../../store/transitions.js';
-import type { Cancellation } from '../../core/complete/cancellation.js';
+import { builtInTypes } from '../../../../shared/job/built-in-jobs.ts';
+import type { SendMessage } from '../../store/journal-store.ts';
+import { liveStates } from '../../../../shared/job/run-states.ts';
+import { readGivenFields } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { Admission } from '../../core/admit/admission.ts';
+import type { Ownership } from '../../core/ownership/ownership.ts';
+import type { CommitPipeline } from '../../core/queue/commit-pipeline.ts';
+import type { FollowCommits } from '../../core/queue/follow-commits.ts';
+import type { OwnedGroups } from '../../core/queue/owned-groups.ts';
+import { partPages } from '../../core/queue/part-pages.ts';
+import { jobOfProxy } from '../../core/queue/proxies.ts';
+import { ownsParts } from '../../core/queue/running-parts.ts';
+import type { Rest } from '../../store/key-store.ts';
+import type { Save, See, Signal, SignalOutcome } from '../../store/run-state-store.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import type { OutcomeOf } from '../../store/transitions.ts';
+import type { Cancellation } from '../../core/complete/cancellation.ts';
 
 /*
  * A signal is stored in its run, and then from the outside in: in the waits for it, and in the steps, shards and parts that

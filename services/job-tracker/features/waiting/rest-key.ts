@@ -1,12 +1,12 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { RestKeyRequest__Output } from '../../../../shared/grpc/generated/lts/v1/RestKeyRequest.js';
-import { isId } from '../../../../shared/ids.js';
-import { milliseconds, refuse } from '../../../../shared/job/field-checks.js';
-import { groupCheck } from '../../../../shared/job/job-names.js';
-import { noKeyToRest } from '../../../../shared/job/limit-fields.js';
-import { runsAround } from '../../core/queue/runs-around.js';
-import { mainKeyOf } from '../../store/key-store.js';
-import type { RunStateDeps } from './run-state.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { RestKeyRequest__Output } from '../../../../shared/grpc/generated/lts/v1/RestKeyRequest.ts';
+import { isId } from '../../../../shared/ids.ts';
+import { milliseconds, refuse } from '../../../../shared/job/field-checks.ts';
+import { groupCheck } from '../../../../shared/job/job-names.ts';
+import { noKeyToRest } from '../../../../shared/job/limit-fields.ts';
+import { runsAround } from '../../core/queue/runs-around.ts';
+import { mainKeyOf } from '../../store/key-store.ts';
+import type { RunStateDeps } from './run-state.ts';
 
 /** Holds the jobs of the key under which an attempt runs. Throws ATTEMPT_OVER, and INVALID_ARGUMENT if it has no key. */
 export async function restKey(deps: RunStateDeps, request: RestKeyRequest__Output): Promise<void> {

@@ -1,21 +1,21 @@
-import type { StartCheck } from '../../../../shared/access/job-rights.js';
-import type { JournalChange } from '../../store/journal-store.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { SaveCheckpointRequest__Output } from '../../../../shared/grpc/generated/lts/v1/SaveCheckpointRequest.js';
-import type { SignalJobRequest__Output } from '../../../../shared/grpc/generated/lts/v1/SignalJobRequest.js';
-import { isId } from '../../../../shared/ids.js';
-import { refuse, whole } from '../../../../shared/job/field-checks.js';
-import { groupCheck } from '../../../../shared/job/job-names.js';
-import { checkStateValue, maxSignals, signalNameCheck } from '../../../../shared/job/run-state.js';
-import { awaitedSignal } from '../../../../shared/job/wait.js';
-import { journalPrefix, mayRetryStep } from '../../../../shared/workflow/journal.js';
-import { hasLostPart, lostPartsText, requireConfirmed } from '../../core/dispatch/require-confirmed.js';
-import { type FindDeps, findBegun } from '../../core/reads/find-instance.js';
-import type { InstanceRow } from '../../store/status-store.js';
-import { requireStartAround } from '../../core/reads/require-start-around.js';
-import { commit, type PassDeps, passOn, storeSignal } from './pass-signals.js';
+import type { StartCheck } from '../../../../shared/access/job-rights.ts';
+import type { JournalChange } from '../../store/journal-store.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { SaveCheckpointRequest__Output } from '../../../../shared/grpc/generated/lts/v1/SaveCheckpointRequest.ts';
+import type { SignalJobRequest__Output } from '../../../../shared/grpc/generated/lts/v1/SignalJobRequest.ts';
+import { isId } from '../../../../shared/ids.ts';
+import { refuse, whole } from '../../../../shared/job/field-checks.ts';
+import { groupCheck } from '../../../../shared/job/job-names.ts';
+import { checkStateValue, maxSignals, signalNameCheck } from '../../../../shared/job/run-state.ts';
+import { awaitedSignal } from '../../../../shared/job/wait.ts';
+import { journalPrefix, mayRetryStep } from '../../../../shared/workflow/journal.ts';
+import { hasLostPart, lostPartsText, requireConfirmed } from '../../core/dispatch/require-confirmed.ts';
+import { type FindDeps, findBegun } from '../../core/reads/find-instance.ts';
+import type { InstanceRow } from '../../store/status-store.ts';
+import { requireStartAround } from '../../core/reads/require-start-around.ts';
+import { commit, type PassDeps, passOn, storeSignal } from './pass-signals.ts';
 
 export type RunStateDeps = FindDeps &
   PassDeps & {

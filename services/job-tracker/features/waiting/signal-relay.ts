@@ -1,9 +1,9 @@
-import { messageOf } from '../../../../shared/errors/lts-error.js';
-import { LogThrottle } from '../../../../shared/log/log-throttle.js';
-import type { Logger } from '../../../../shared/log/logger.js';
-import { applySignalChange, type PassDeps, type SignalChange } from './pass-signals.js';
-import type { OwnedGroups } from '../../core/queue/owned-groups.js';
-import type { Catalog, DocumentKind } from '../../store/catalog/catalog.js';
+import { messageOf } from '../../../../shared/errors/lts-error.ts';
+import { LogThrottle } from '../../../../shared/log/log-throttle.ts';
+import type { Logger } from '../../../../shared/log/logger.ts';
+import { applySignalChange, type PassDeps, type SignalChange } from './pass-signals.ts';
+import type { OwnedGroups } from '../../core/queue/owned-groups.ts';
+import type { Catalog, DocumentKind } from '../../store/catalog/catalog.ts';
 
 const changes: DocumentKind<SignalChange> = 'signal-change';
 

@@ -2,19 +2,19 @@
  * Sends the notices of the cluster. The owner of partition 0 does so after each round of its problem watch. The state of
  * each channel is a document under the fence of that partition, so a successor goes on where its predecessor stopped.
  */
-import { isWebhook } from '../../../../shared/catalog/channel.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { quoted } from '../../../../shared/errors/quoted.js';
-import type { Channel__Output } from '../../../../shared/grpc/generated/lts/v1/Channel.js';
-import type { SentNotice } from '../../../../shared/grpc/generated/lts/v1/SentNotice.js';
-import type { Catalog } from '../../store/catalog/catalog.js';
-import { channelStates } from '../problems/documents.js';
-import type { ShownProblem } from '../problems/overview.js';
-import type { ProblemWatch } from '../problems/problem-watch.js';
-import { rulesOf } from '../problems/rules.js';
-import type { OwnedGroups } from '../../core/queue/owned-groups.js';
-import { Outage, type OutageDeps } from './outage.js';
-import { Route } from './routing.js';
+import { isWebhook } from '../../../../shared/catalog/channel.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { quoted } from '../../../../shared/errors/quoted.ts';
+import type { Channel__Output } from '../../../../shared/grpc/generated/lts/v1/Channel.ts';
+import type { SentNotice } from '../../../../shared/grpc/generated/lts/v1/SentNotice.ts';
+import type { Catalog } from '../../store/catalog/catalog.ts';
+import { channelStates } from '../problems/documents.ts';
+import type { ShownProblem } from '../problems/overview.ts';
+import type { ProblemWatch } from '../problems/problem-watch.ts';
+import { rulesOf } from '../problems/rules.ts';
+import type { OwnedGroups } from '../../core/queue/owned-groups.ts';
+import { Outage, type OutageDeps } from './outage.ts';
+import { Route } from './routing.ts';
 import {
   type Channel,
   type ChannelState,
@@ -23,8 +23,8 @@ import {
   Sender,
   type SenderDeps,
   withDelivery,
-} from './tell-channel.js';
-import { testNotice } from './word-notice.js';
+} from './tell-channel.ts';
+import { testNotice } from './word-notice.ts';
 
 export interface AlertDeps extends SenderDeps, OutageDeps {
   catalog: Catalog;

@@ -2,9 +2,9 @@
  * Chooses the items of the next notice. People get all news at once. Programs open and close an incident by the key of a
  * body, so they get one body for each key, which is resolved only if nothing under it fires.
  */
-import { isWebhook } from '../../../../shared/catalog/channel.js';
-import { worstFirst } from '../problems/problem.js';
-import { dueItems, isAlarming, isQuiet, type Item } from './due-items.js';
+import { isWebhook } from '../../../../shared/catalog/channel.ts';
+import { worstFirst } from '../problems/problem.ts';
+import { dueItems, isAlarming, isQuiet, type Item } from './due-items.ts';
 
 export interface Batch {
   items: Item[];

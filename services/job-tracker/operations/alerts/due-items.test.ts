@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import type { ShownProblem } from '../problems/overview.js';
-import { type Finding, toProblem } from '../problems/problem.js';
-import { dueItems, type Item, markOf, nextItems, withTold } from './due-items.js';
+import type { ShownProblem } from '../problems/overview.ts';
+import { type Finding, toProblem } from '../problems/problem.ts';
+import { dueItems, type Item, markOf, nextItems, withTold } from './due-items.ts';
 
 const minute = 60_000;
 const t0 = 1_800_000_000_000;

@@ -7,9 +7,9 @@
  * yet is news too. Its end is told once it has held for 30 s; longer for failures of a task, for kinds that flap and after a
  * relapse, so that a flapping problem stays one incident. Open periods get no reminder.
  */
-import { problemKind } from '../../../../shared/problems/problem-kinds.js';
-import type { ShownProblem } from '../problems/overview.js';
-import { keyOf } from '../problems/problem.js';
+import { problemKind } from '../../../../shared/problems/problem-kinds.ts';
+import type { ShownProblem } from '../problems/overview.ts';
+import { keyOf } from '../problems/problem.ts';
 
 /** A problem that a channel was told of, or is owed a notice about. */
 export interface Item {

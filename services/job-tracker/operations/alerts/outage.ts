@@ -3,13 +3,13 @@
  * and rules in its memory. A document in the registry names the one that does, and holds what it has told. Another
  * tracker takes over when that one has ended. Without the registry, all speak, and each ends what it began.
  */
-import { toLtsError } from '../../../../shared/errors/lts-error.js';
-import type { Registry, RegistryDocument } from '../../../../shared/registry/registry.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { ShownProblem } from '../problems/overview.js';
-import { isAlarming } from './due-items.js';
-import type { Route } from './routing.js';
-import { type Channel, type ChannelState, type Delivery, newState, type Sender } from './tell-channel.js';
+import { toLtsError } from '../../../../shared/errors/lts-error.ts';
+import type { Registry, RegistryDocument } from '../../../../shared/registry/registry.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { ShownProblem } from '../problems/overview.ts';
+import { isAlarming } from './due-items.ts';
+import type { Route } from './routing.ts';
+import { type Channel, type ChannelState, type Delivery, newState, type Sender } from './tell-channel.ts';
 
 export interface OutageDeps {
   registry: Pick<Registry, 'document'>;

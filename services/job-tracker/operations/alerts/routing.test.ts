@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { GroupSet } from '../../../../shared/access/group-set.js';
-import type { ShownProblem } from '../problems/overview.js';
-import { type Finding, toProblem } from '../problems/problem.js';
-import type { Rule } from '../problems/rules.js';
-import { Route } from './routing.js';
+import { GroupSet } from '../../../../shared/access/group-set.ts';
+import type { ShownProblem } from '../problems/overview.ts';
+import { type Finding, toProblem } from '../problems/problem.ts';
+import type { Rule } from '../problems/rules.ts';
+import { Route } from './routing.ts';
 
 const ruleOf = (name: string, on: string[]): Rule =>
   ({ name, on, to: ['ops'], task_id: '', type: '', groups: new GroupSet(['*']) }) as Rule;

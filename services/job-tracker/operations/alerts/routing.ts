@@ -1,7 +1,7 @@
-import { problemKind } from '../../../../shared/problems/problem-kinds.js';
-import type { ShownProblem } from '../problems/overview.js';
-import type { Problem } from '../problems/problem.js';
-import { asksFor, isAbout, type Rule } from '../problems/rules.js';
+import { problemKind } from '../../../../shared/problems/problem-kinds.ts';
+import type { ShownProblem } from '../problems/overview.ts';
+import type { Problem } from '../problems/problem.ts';
+import { asksFor, isAbout, type Rule } from '../problems/rules.ts';
 
 /** Built-in kinds that say nothing new to a channel that is told of each failed run. */
 const failureSummaries: readonly string[] = ['FAILURE_RATE', 'RUNS_LOST', 'SCHEDULE_FAILING', 'PERIOD_OPEN'];

@@ -7,18 +7,18 @@
  * From the second try on, a refused notice is followed at once by forms with less text of jobs.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { messageOf } from '../../../../shared/errors/lts-error.js';
-import type { Channel__Output } from '../../../../shared/grpc/generated/lts/v1/Channel.js';
-import type { Logger } from '../../../../shared/log/logger.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { Entry } from '../../store/catalog/catalog.js';
-import type { FailureDetails, Notice, SendNotice } from './channels/notice.js';
-import type { ChannelHealth } from '../problems/documents.js';
-import type { ShownProblem } from '../problems/overview.js';
-import { type Batch, nextBatch } from './batches.js';
-import { type Item, type Mark, markOf, nextItems, withTold } from './due-items.js';
-import type { Route } from './routing.js';
-import { type Envelope, plainerNotices, wordNotice } from './word-notice.js';
+import { messageOf } from '../../../../shared/errors/lts-error.ts';
+import type { Channel__Output } from '../../../../shared/grpc/generated/lts/v1/Channel.ts';
+import type { Logger } from '../../../../shared/log/logger.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { Entry } from '../../store/catalog/catalog.ts';
+import type { FailureDetails, Notice, SendNotice } from './channels/notice.ts';
+import type { ChannelHealth } from '../problems/documents.ts';
+import type { ShownProblem } from '../problems/overview.ts';
+import { type Batch, nextBatch } from './batches.ts';
+import { type Item, type Mark, markOf, nextItems, withTold } from './due-items.ts';
+import type { Route } from './routing.ts';
+import { type Envelope, plainerNotices, wordNotice } from './word-notice.ts';
 
 export type Channel = Entry<Channel__Output>;
 

@@ -1,13 +1,13 @@
 /** Puts items into words, in the language of their channel. */
 import { createHash } from 'node:crypto';
-import { remedyOf } from '../../../../shared/problems/remedies.js';
-import { goneKeptMs, problemKind } from '../../../../shared/problems/problem-kinds.js';
-import { formatInstant, headlineOf, type Language, pageOf } from '../../../../shared/problems/problem-texts.js';
-import { roughDuration } from '../../../../shared/time/duration.js';
-import type { Notice, NoticeItem } from './channels/notice.js';
-import { keyOf } from '../problems/problem.js';
-import { type Batch, maxNoticeItems, openFirst } from './batches.js';
-import type { Item } from './due-items.js';
+import { remedyOf } from '../../../../shared/problems/remedies.ts';
+import { goneKeptMs, problemKind } from '../../../../shared/problems/problem-kinds.ts';
+import { formatInstant, headlineOf, type Language, pageOf } from '../../../../shared/problems/problem-texts.ts';
+import { roughDuration } from '../../../../shared/time/duration.ts';
+import type { Notice, NoticeItem } from './channels/notice.ts';
+import { keyOf } from '../problems/problem.ts';
+import { type Batch, maxNoticeItems, openFirst } from './batches.ts';
+import type { Item } from './due-items.ts';
 
 /** The parts of a notice that do not depend on its items. */
 export type Envelope = Pick<Notice, 'id' | 'at' | 'cluster' | 'channel' | 'consoleUrl'> & { language: Language };

@@ -5,12 +5,12 @@
  * each round checks the states of a bounded number of them. Sleeping runs are never read. The first approvals of a group
  * are problems of their own until they end, and the others are counted in one more problem until they get a place.
  */
-import { readGivenFields } from '../../../../shared/grpc/codecs/job-codec.js';
-import { builtInTypes } from '../../../../shared/job/built-in-jobs.js';
-import { formatInstant } from '../../../../shared/problems/problem-texts.js';
-import type { GroupQueue, OwnedGroups } from '../../core/queue/owned-groups.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import { type Finding, type Problem, subjectOf, titleOf, toCause } from './problem.js';
+import { readGivenFields } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { builtInTypes } from '../../../../shared/job/built-in-jobs.ts';
+import { formatInstant } from '../../../../shared/problems/problem-texts.ts';
+import type { GroupQueue, OwnedGroups } from '../../core/queue/owned-groups.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import { type Finding, type Problem, subjectOf, titleOf, toCause } from './problem.ts';
 
 export interface ApprovalDeps {
   store: WithStatus<'findInstance' | 'findJobs' | 'findStates' | 'listInstances'>;

@@ -1,6 +1,6 @@
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { GroupQueue } from '../../core/queue/owned-groups.js';
-import type { Finding, Problem } from './problem.js';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { GroupQueue } from '../../core/queue/owned-groups.ts';
+import type { Finding, Problem } from './problem.ts';
 
 const sampleMs = 60_000;
 

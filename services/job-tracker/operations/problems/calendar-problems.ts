@@ -1,7 +1,7 @@
-import { namespaceOf } from '../../../../shared/namespace/names.js';
-import { dayMs, parseDate } from '../../../../shared/schedule/civil-date.js';
-import type { Catalog } from '../../store/catalog/catalog.js';
-import type { Finding } from './problem.js';
+import { namespaceOf } from '../../../../shared/namespace/names.ts';
+import { dayMs, parseDate } from '../../../../shared/schedule/civil-date.ts';
+import type { Catalog } from '../../store/catalog/catalog.ts';
+import type { Finding } from './problem.ts';
 
 const warningDays = 30;
 

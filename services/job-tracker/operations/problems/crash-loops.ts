@@ -1,5 +1,5 @@
-import type { Departure, KnownWorker } from './gone-workers.js';
-import type { Finding } from './problem.js';
+import type { Departure, KnownWorker } from './gone-workers.ts';
+import type { Finding } from './problem.ts';
 
 const [windowMs, maxCrashes] = [1_800_000, 100];
 /** Number of crashes of processes that have each started after the crash before, from which a group is in a loop. */

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { OpenTimes } from '../../../../shared/calendar/open-times.js';
-import { advanced, type Deadline, firstDeadline, resumed, type Success } from './deadlines.js';
-import type { Rule } from './rules.js';
+import { OpenTimes } from '../../../../shared/calendar/open-times.ts';
+import { advanced, type Deadline, firstDeadline, resumed, type Success } from './deadlines.ts';
+import type { Rule } from './rules.ts';
 
 const hour = 3_600_000;
 const ruleOf = (fields: Partial<Rule>): Rule =>

@@ -2,14 +2,14 @@
  * Deadlines of rules with NOT_SUCCEEDED. Their state is stored, because the retention may delete a success long before
  * the deadline for which it counts.
  */
-import { OpenTimetable } from '../../../../shared/calendar/open-timetable.js';
-import { deadlinesOf as timesOf } from '../../../../shared/catalog/alert-rule.js';
-import type { Timetable } from '../../../../shared/schedule/timetable.js';
-import { formatInstant } from '../../../../shared/problems/problem-texts.js';
-import { maxTime } from '../../../../shared/job/field-checks.js';
-import type { InstanceRow } from '../../store/status-store.js';
-import { maxAheadMs, type Problem, toProblem } from './problem.js';
-import { fromRule, type Rule } from './rules.js';
+import { OpenTimetable } from '../../../../shared/calendar/open-timetable.ts';
+import { deadlinesOf as timesOf } from '../../../../shared/catalog/alert-rule.ts';
+import type { Timetable } from '../../../../shared/schedule/timetable.ts';
+import { formatInstant } from '../../../../shared/problems/problem-texts.ts';
+import { maxTime } from '../../../../shared/job/field-checks.ts';
+import type { InstanceRow } from '../../store/status-store.ts';
+import { maxAheadMs, type Problem, toProblem } from './problem.ts';
+import { fromRule, type Rule } from './rules.ts';
 
 /** The next deadline of a rule in one group. */
 export interface Deadline {

@@ -1,17 +1,17 @@
-import { LtsError, invalidField } from '../../../../shared/errors/lts-error.js';
-import type { DismissFailuresRequest__Output as Request } from '../../../../shared/grpc/generated/lts/v1/DismissFailuresRequest.js';
-import type { DismissFailuresResponse } from '../../../../shared/grpc/generated/lts/v1/DismissFailuresResponse.js';
-import { pageToken } from '../../../../shared/grpc/pages.js';
-import { refuseSeconds, shortText } from '../../../../shared/job/field-checks.js';
-import { groupCheck, instanceIdCheck, taskIdCheck } from '../../../../shared/job/job-names.js';
-import { outermostRunOf } from '../../core/reads/enclosing-run.js';
-import { endedFilter } from '../../core/reads/ended-filter.js';
-import { causeOf, failedStates, hasFailed } from '../../core/reads/failure-cause.js';
-import { toInstance } from '../../core/reads/instance-views.js';
-import { FailureStates } from '../../core/reads/repairs/failure-states.js';
-import type { Searches } from '../../core/reads/searches.js';
-import type { InstanceRow } from '../../store/status-store.js';
-import { type DismissDeps, dismissalOf, dismissPeriodsOfRuns } from './period-requests.js';
+import { LtsError, invalidField } from '../../../../shared/errors/lts-error.ts';
+import type { DismissFailuresRequest__Output as Request } from '../../../../shared/grpc/generated/lts/v1/DismissFailuresRequest.ts';
+import type { DismissFailuresResponse } from '../../../../shared/grpc/generated/lts/v1/DismissFailuresResponse.ts';
+import { pageToken } from '../../../../shared/grpc/pages.ts';
+import { refuseSeconds, shortText } from '../../../../shared/job/field-checks.ts';
+import { groupCheck, instanceIdCheck, taskIdCheck } from '../../../../shared/job/job-names.ts';
+import { outermostRunOf } from '../../core/reads/enclosing-run.ts';
+import { endedFilter } from '../../core/reads/ended-filter.ts';
+import { causeOf, failedStates, hasFailed } from '../../core/reads/failure-cause.ts';
+import { toInstance } from '../../core/reads/instance-views.ts';
+import { FailureStates } from '../../core/reads/repairs/failure-states.ts';
+import type { Searches } from '../../core/reads/searches.ts';
+import type { InstanceRow } from '../../store/status-store.ts';
+import { type DismissDeps, dismissalOf, dismissPeriodsOfRuns } from './period-requests.ts';
 
 export type DismissFailuresDeps = DismissDeps & { searches: Searches };
 

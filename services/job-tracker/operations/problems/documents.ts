@@ -1,11 +1,11 @@
 /** The documents in which trackers share what they have found. Each has one writer at a time. */
-import type { DocumentKind } from '../../store/catalog/catalog.js';
-import type { OpenPeriods } from './open-periods.js';
-import type { Deadline } from './deadlines.js';
-import type { Tally } from './end-tallies.js';
-import type { Departure, WorkerRecord } from './gone-workers.js';
-import type { Problem } from './problem.js';
-import type { Suspects } from './standstills.js';
+import type { DocumentKind } from '../../store/catalog/catalog.ts';
+import type { OpenPeriods } from './open-periods.ts';
+import type { Deadline } from './deadlines.ts';
+import type { Tally } from './end-tallies.ts';
+import type { Departure, WorkerRecord } from './gone-workers.ts';
+import type { Problem } from './problem.ts';
+import type { Suspects } from './standstills.ts';
 
 /** The conditions of the groups of a partition. That of partition 0 also has those of the whole store. */
 export interface PartitionReport {

@@ -4,7 +4,7 @@
  * open. A solved tally is kept for ten minutes: the
  * sender of notices finds it even if it was solved at once, and a task that fails again continues it.
  */
-import type { InstanceRow } from '../../store/status-store.js';
+import type { InstanceRow } from '../../store/status-store.ts';
 import {
   causeIn,
   type Finding,
@@ -14,9 +14,9 @@ import {
   type Problem,
   subjectOf,
   toProblem,
-} from './problem.js';
-import type { CountedFailures } from './open-failures.js';
-import { covers, fromRule, type Rule } from './rules.js';
+} from './problem.ts';
+import type { CountedFailures } from './open-failures.ts';
+import { covers, fromRule, type Rule } from './rules.ts';
 
 export interface Tally extends Problem {
   /** End of the newest run that was counted. */

@@ -5,24 +5,24 @@
  * `readUntil` are one fenced write, so each run counts exactly once, also across a takeover. A round that finds nothing
  * moves `readUntil` in memory only; a new owner reads that range again and finds nothing either.
  */
-import type { Clock } from '../../../../shared/time/clock.js';
-import { type RunWithPeriod, withListedPeriods } from '../../core/reads/repairs/listed-periods.js';
-import { isOfTask, lateSuccessMs, type OpenPeriods, openPeriods, withoutSucceeded } from './open-periods.js';
-import type { Catalog, Entry } from '../../store/catalog/catalog.js';
-import type { CommitPipeline } from '../../core/queue/commit-pipeline.js';
-import type { OwnedGroups, OwnedPartition } from '../../core/queue/owned-groups.js';
-import type { RunCounter } from '../statistics/run-counter.js';
-import { failedStates } from '../../core/reads/failure-cause.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import { advanced, type Deadline, deadlineKey, missed, resumed } from './deadlines.js';
-import { type EndsReport, endsReports } from './documents.js';
-import { failuresOf, quietMs, Tallies, type Tally } from './end-tallies.js';
-import { newestRuns, type RunFilter, runPages } from '../../store/find-runs.js';
-import { OpenFailures } from './open-failures.js';
-import type { RepairStore } from '../../core/reads/repairs/failure-states.js';
-import { causeIn, keyOf, maxProblems, type Problem, subjectOf, titleOf } from './problem.js';
-import { asksFor, type Rule, ruleNamed, rulesOf } from './rules.js';
-import { Successes } from './successes.js';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import { type RunWithPeriod, withListedPeriods } from '../../core/reads/repairs/listed-periods.ts';
+import { isOfTask, lateSuccessMs, type OpenPeriods, openPeriods, withoutSucceeded } from './open-periods.ts';
+import type { Catalog, Entry } from '../../store/catalog/catalog.ts';
+import type { CommitPipeline } from '../../core/queue/commit-pipeline.ts';
+import type { OwnedGroups, OwnedPartition } from '../../core/queue/owned-groups.ts';
+import type { RunCounter } from '../statistics/run-counter.ts';
+import { failedStates } from '../../core/reads/failure-cause.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import { advanced, type Deadline, deadlineKey, missed, resumed } from './deadlines.ts';
+import { type EndsReport, endsReports } from './documents.ts';
+import { failuresOf, quietMs, Tallies, type Tally } from './end-tallies.ts';
+import { newestRuns, type RunFilter, runPages } from '../../store/find-runs.ts';
+import { OpenFailures } from './open-failures.ts';
+import type { RepairStore } from '../../core/reads/repairs/failure-states.ts';
+import { causeIn, keyOf, maxProblems, type Problem, subjectOf, titleOf } from './problem.ts';
+import { asksFor, type Rule, ruleNamed, rulesOf } from './rules.ts';
+import { Successes } from './successes.ts';
 
 export interface EndsDeps {
   store: RepairStore & WithStatus<'findSchedule'>;

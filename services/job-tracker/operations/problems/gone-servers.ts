@@ -1,9 +1,9 @@
 /** Trackers and gateways that went without a shutdown. The owner of partition 0 follows them like two groups of workers. */
-import type { Node } from '../../../../shared/grpc/generated/lts/v1/Node.js';
-import type { Catalog } from '../../store/catalog/catalog.js';
-import type { ClusterView } from '../../cluster/cluster-view.js';
-import type { GatewayList } from '../status/nodes/gateway-list.js';
-import { trackerReports } from './documents.js';
+import type { Node } from '../../../../shared/grpc/generated/lts/v1/Node.ts';
+import type { Catalog } from '../../store/catalog/catalog.ts';
+import type { ClusterView } from '../../cluster/cluster-view.ts';
+import type { GatewayList } from '../status/nodes/gateway-list.ts';
+import { trackerReports } from './documents.ts';
 import {
   type Departure,
   goneFindings,
@@ -11,8 +11,8 @@ import {
   nextRecord,
   toGoneNode,
   type WorkerRecord,
-} from './gone-workers.js';
-import type { Finding, Problem } from './problem.js';
+} from './gone-workers.ts';
+import type { Finding, Problem } from './problem.ts';
 
 export interface ServerDeps {
   view: Pick<ClusterView, 'assignment'>;

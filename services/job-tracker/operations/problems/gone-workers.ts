@@ -2,10 +2,10 @@
  * Remembers workers that went without a Goodbye. The connected workers are stored too, so that a new owner notices those
  * that died together with the former one.
  */
-import type { Node } from '../../../../shared/grpc/generated/lts/v1/Node.js';
-import { goneKeptMs } from '../../../../shared/problems/problem-kinds.js';
-import type { Worker } from '../../core/dispatch/worker.js';
-import type { Finding } from './problem.js';
+import type { Node } from '../../../../shared/grpc/generated/lts/v1/Node.ts';
+import { goneKeptMs } from '../../../../shared/problems/problem-kinds.ts';
+import type { Worker } from '../../core/dispatch/worker.ts';
+import type { Finding } from './problem.ts';
 
 export interface KnownWorker {
   group: string;

@@ -1,17 +1,17 @@
 /** Problems of a group that its owner sees in memory. */
-import type { Clock } from '../../../../shared/time/clock.js';
-import { formatInstant } from '../../../../shared/problems/problem-texts.js';
-import { roughDuration } from '../../../../shared/time/duration.js';
-import type { GroupWorkers } from '../../core/dispatch/group-workers.js';
-import type { Worker } from '../../core/dispatch/worker.js';
-import { oldestReadyAt } from '../../core/queue/oldest-ready.js';
-import type { GroupQueue } from '../../core/queue/owned-groups.js';
-import { explainSeparation } from '../status/explain/explain-separation.js';
-import { explainReady, holdingLimit } from '../status/explain/explain.js';
-import { stateOf } from '../status/nodes/node-list.js';
-import { splitPause, timedPauseEnd } from '../../store/group-limits.js';
-import type { Finding, Problem } from './problem.js';
-import { ruleFor } from '../../store/run-marks.js';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import { formatInstant } from '../../../../shared/problems/problem-texts.ts';
+import { roughDuration } from '../../../../shared/time/duration.ts';
+import type { GroupWorkers } from '../../core/dispatch/group-workers.ts';
+import type { Worker } from '../../core/dispatch/worker.ts';
+import { oldestReadyAt } from '../../core/queue/oldest-ready.ts';
+import type { GroupQueue } from '../../core/queue/owned-groups.ts';
+import { explainSeparation } from '../status/explain/explain-separation.ts';
+import { explainReady, holdingLimit } from '../status/explain/explain.ts';
+import { stateOf } from '../status/nodes/node-list.ts';
+import { splitPause, timedPauseEnd } from '../../store/group-limits.ts';
+import type { Finding, Problem } from './problem.ts';
+import { ruleFor } from '../../store/run-marks.ts';
 
 /** Wait of the oldest ready run from which a group has a problem. */
 const stuckMs = 10_000;

@@ -2,10 +2,10 @@
  * Adds the age of its last log line to a problem about a long run. The text of the line stays out, because problems and
  * notices reach people without the role `inspect`. The age is read from the store, so it is right after a takeover too.
  */
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { Execution, OwnedGroups } from '../../core/queue/owned-groups.js';
-import type { WithStatus } from '../../store/status-store.js';
-import type { Finding } from './problem.js';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { Execution, OwnedGroups } from '../../core/queue/owned-groups.ts';
+import type { WithStatus } from '../../store/status-store.ts';
+import type { Finding } from './problem.ts';
 
 export interface LastLogLinesDeps {
   store: WithStatus<'listLogs' | 'lastLogLine'>;

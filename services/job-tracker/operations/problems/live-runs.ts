@@ -1,17 +1,17 @@
 /** Problems of runs that have not ended. Memory tells where to look, so an idle tracker reads nothing. */
-import { readGivenFields } from '../../../../shared/grpc/codecs/job-codec.js';
-import { derivedId } from '../../../../shared/ids.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import { formatDuration } from '../../../../shared/time/duration.js';
-import { oldestReadyAt } from '../../core/queue/oldest-ready.js';
-import type { Execution, OwnedGroups } from '../../core/queue/owned-groups.js';
-import { ownsParts } from '../../core/queue/running-parts.js';
-import { explainHolds } from '../status/explain/explain-workflow.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import { newestRuns, type RunFilter } from '../../store/find-runs.js';
-import { heldByKeyUntil } from '../../store/key-store.js';
-import { type Finding, keyOf, type Problem, subjectOf, titleOf } from './problem.js';
-import { covers, fromRule, type Rule } from './rules.js';
+import { readGivenFields } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { derivedId } from '../../../../shared/ids.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import { formatDuration } from '../../../../shared/time/duration.ts';
+import { oldestReadyAt } from '../../core/queue/oldest-ready.ts';
+import type { Execution, OwnedGroups } from '../../core/queue/owned-groups.ts';
+import { ownsParts } from '../../core/queue/running-parts.ts';
+import { explainHolds } from '../status/explain/explain-workflow.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import { newestRuns, type RunFilter } from '../../store/find-runs.ts';
+import { heldByKeyUntil } from '../../store/key-store.ts';
+import { type Finding, keyOf, type Problem, subjectOf, titleOf } from './problem.ts';
+import { covers, fromRule, type Rule } from './rules.ts';
 
 export interface LiveRunDeps {
   store: WithStatus<'findInstance' | 'findJobs' | 'listByIds' | 'listInstances'>;

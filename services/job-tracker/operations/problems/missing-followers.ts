@@ -4,22 +4,22 @@ import {
   periodRuleOf,
   unitOfPeriod,
   zonesDisagree,
-} from '../../../../shared/calendar/data-period.js';
-import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { timeOfId } from '../../../../shared/ids.js';
-import { dayMs } from '../../../../shared/schedule/civil-date.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import { join, type JoinStore, keptOf } from '../../features/schedules/followers/join.js';
-import { triggerAdvice } from '../../features/schedules/periods/edit-warnings.js';
-import { type Periods, type RanSlots, ranSlotsOf } from '../../features/schedules/periods/periods.js';
-import { followedTime, type LastRun, type RunPeriod, runPeriodOf, withPeriods } from '../../core/reads/run-periods.js';
-import { newestRuns } from '../../store/find-runs.js';
-import type { ScheduleRow } from '../../store/schedule-store.js';
-import type { WithStatus } from '../../store/status-store.js';
-import type { Finding, Problem } from './problem.js';
-import type { Check } from './rechecks.js';
-import { misnamedSchedule } from '../../features/schedules/followers/misnamed-schedules.js';
+} from '../../../../shared/calendar/data-period.ts';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { timeOfId } from '../../../../shared/ids.ts';
+import { dayMs } from '../../../../shared/schedule/civil-date.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import { join, type JoinStore, keptOf } from '../../features/schedules/followers/join.ts';
+import { triggerAdvice } from '../../features/schedules/periods/edit-warnings.ts';
+import { type Periods, type RanSlots, ranSlotsOf } from '../../features/schedules/periods/periods.ts';
+import { followedTime, type LastRun, type RunPeriod, runPeriodOf, withPeriods } from '../../core/reads/run-periods.ts';
+import { newestRuns } from '../../store/find-runs.ts';
+import type { ScheduleRow } from '../../store/schedule-store.ts';
+import type { WithStatus } from '../../store/status-store.ts';
+import type { Finding, Problem } from './problem.ts';
+import type { Check } from './rechecks.ts';
+import { misnamedSchedule } from '../../features/schedules/followers/misnamed-schedules.ts';
 
 export interface FollowerCheckDeps {
   store: JoinStore & WithStatus<'findInstance'>;

@@ -1,9 +1,9 @@
-import type { FailureState } from '../../../../shared/job/run-states.js';
-import { lruCache } from '../../../../shared/lru-cache.js';
-import { failedStates } from '../../core/reads/failure-cause.js';
-import { FailureStates, type RepairStore } from '../../core/reads/repairs/failure-states.js';
-import { newestRuns, type RunFilter, runPages } from '../../store/find-runs.js';
-import type { InstanceRow } from '../../store/status-store.js';
+import type { FailureState } from '../../../../shared/job/run-states.ts';
+import { lruCache } from '../../../../shared/lru-cache.ts';
+import { failedStates } from '../../core/reads/failure-cause.ts';
+import { FailureStates, type RepairStore } from '../../core/reads/repairs/failure-states.ts';
+import { newestRuns, type RunFilter, runPages } from '../../store/find-runs.ts';
+import type { InstanceRow } from '../../store/status-store.ts';
 
 /** The failed runs that a problem counts. */
 export interface CountedFailures {

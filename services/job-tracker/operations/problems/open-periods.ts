@@ -3,17 +3,17 @@
  * closes when a later run for it succeeds or a user dismisses it. Samples do neither. The records are stored with the
  * position of the reader of ends, so they outlast the retention, and no failure opens a dismissed period a second time.
  */
-import { nameOfUnit, type PeriodRule, periodRuleOf, unitOfPeriod } from '../../../../shared/calendar/data-period.js';
-import { nameOfRange } from '../../../../shared/calendar/period-names.js';
-import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import { isOncePerPeriod } from '../../features/schedules/periods/periods.js';
-import { type SlotRange, SlotSet } from '../../features/schedules/periods/slot-set.js';
-import { kindOf } from '../../features/schedules/periods/slots.js';
-import { failedStates } from '../../core/reads/failure-cause.js';
-import { type RunWithPeriod, withListedPeriods } from '../../core/reads/repairs/listed-periods.js';
-import { runPages } from '../../store/find-runs.js';
-import type { WithStatus } from '../../store/status-store.js';
-import { causeIn, type Problem, subjectOf, titleOf, toProblem } from './problem.js';
+import { nameOfUnit, type PeriodRule, periodRuleOf, unitOfPeriod } from '../../../../shared/calendar/data-period.ts';
+import { nameOfRange } from '../../../../shared/calendar/period-names.ts';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { isOncePerPeriod } from '../../features/schedules/periods/periods.ts';
+import { type SlotRange, SlotSet } from '../../features/schedules/periods/slot-set.ts';
+import { kindOf } from '../../features/schedules/periods/slots.ts';
+import { failedStates } from '../../core/reads/failure-cause.ts';
+import { type RunWithPeriod, withListedPeriods } from '../../core/reads/repairs/listed-periods.ts';
+import { runPages } from '../../store/find-runs.ts';
+import type { WithStatus } from '../../store/status-store.ts';
+import { causeIn, type Problem, subjectOf, titleOf, toProblem } from './problem.ts';
 
 /** The open periods of one schedule. A record without any is kept for a while, so that its end is told. */
 export interface OpenPeriods {

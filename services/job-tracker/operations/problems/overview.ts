@@ -1,11 +1,11 @@
 /** Joins the documents of all trackers into the problems of the cluster. */
-import { GroupSet } from '../../../../shared/access/group-set.js';
-import type { Problem as ProblemMessage } from '../../../../shared/grpc/generated/lts/v1/Problem.js';
-import { problemKind } from '../../../../shared/problems/problem-kinds.js';
-import { headlineOf } from '../../../../shared/problems/problem-texts.js';
-import type { Catalog } from '../../store/catalog/catalog.js';
-import { type ChannelHealth, channelStates, endsReports, partitionReports, trackerReports } from './documents.js';
-import { keyOf, type Problem, toProblem, worstFirst } from './problem.js';
+import { GroupSet } from '../../../../shared/access/group-set.ts';
+import type { Problem as ProblemMessage } from '../../../../shared/grpc/generated/lts/v1/Problem.ts';
+import { problemKind } from '../../../../shared/problems/problem-kinds.ts';
+import { headlineOf } from '../../../../shared/problems/problem-texts.ts';
+import type { Catalog } from '../../store/catalog/catalog.ts';
+import { type ChannelHealth, channelStates, endsReports, partitionReports, trackerReports } from './documents.ts';
+import { keyOf, type Problem, toProblem, worstFirst } from './problem.ts';
 
 /** A problem with what the other documents say about it. */
 export interface ShownProblem extends Problem {

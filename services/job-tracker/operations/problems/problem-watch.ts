@@ -5,25 +5,25 @@
  * A new owner goes on from the documents of its partitions, so a problem keeps its start. A partition counts as known
  * while the document of its owner names it and is fresh. Without that, its problems are stale: they stay as they are.
  */
-import { messageOf } from '../../../../shared/errors/lts-error.js';
-import type { Node } from '../../../../shared/grpc/generated/lts/v1/Node.js';
-import { LogThrottle } from '../../../../shared/log/log-throttle.js';
-import type { Logger } from '../../../../shared/log/logger.js';
-import { formatRanges } from '../../../../shared/ranges.js';
-import { isGood } from '../../../../shared/registry/registry.js';
-import { withDeadline } from '../../../../shared/time/deadline.js';
-import type { Worker } from '../../core/dispatch/worker.js';
-import type { Execution, OwnedPartition } from '../../core/queue/owned-groups.js';
-import { type ClusterDeps, storeStateOf, warningsOf } from '../status/cluster-status.js';
-import { partitionReports, trackerReports } from './documents.js';
-import { type EndsDeps, EndsReader } from './ends-reader.js';
-import { goneTrackers } from './gone-servers.js';
-import { noWorkers, toGoneNode } from './gone-workers.js';
-import { type Overview, overviewOf } from './overview.js';
-import type { Unstarted } from './missing-followers.js';
-import { PartitionWatch, type PartitionWatchDeps } from './partition-watch.js';
-import { continued, type Finding, type Problem } from './problem.js';
-import { mapFindings, TickDelays, warningFindings } from './tracker-problems.js';
+import { messageOf } from '../../../../shared/errors/lts-error.ts';
+import type { Node } from '../../../../shared/grpc/generated/lts/v1/Node.ts';
+import { LogThrottle } from '../../../../shared/log/log-throttle.ts';
+import type { Logger } from '../../../../shared/log/logger.ts';
+import { formatRanges } from '../../../../shared/ranges.ts';
+import { isGood } from '../../../../shared/registry/registry.ts';
+import { withDeadline } from '../../../../shared/time/deadline.ts';
+import type { Worker } from '../../core/dispatch/worker.ts';
+import type { Execution, OwnedPartition } from '../../core/queue/owned-groups.ts';
+import { type ClusterDeps, storeStateOf, warningsOf } from '../status/cluster-status.ts';
+import { partitionReports, trackerReports } from './documents.ts';
+import { type EndsDeps, EndsReader } from './ends-reader.ts';
+import { goneTrackers } from './gone-servers.ts';
+import { noWorkers, toGoneNode } from './gone-workers.ts';
+import { type Overview, overviewOf } from './overview.ts';
+import type { Unstarted } from './missing-followers.ts';
+import { PartitionWatch, type PartitionWatchDeps } from './partition-watch.ts';
+import { continued, type Finding, type Problem } from './problem.ts';
+import { mapFindings, TickDelays, warningFindings } from './tracker-problems.ts';
 
 export type ProblemWatchDeps = ClusterDeps &
   PartitionWatchDeps &

@@ -1,15 +1,15 @@
-import { withoutOutput } from '../../../../shared/job/failure-output.js';
-import { nameOfBounds } from '../../../../shared/calendar/period-names.js';
-import { withListedPeriods } from '../../core/reads/repairs/listed-periods.js';
+import { withoutOutput } from '../../../../shared/job/failure-output.ts';
+import { nameOfBounds } from '../../../../shared/calendar/period-names.ts';
+import { withListedPeriods } from '../../core/reads/repairs/listed-periods.ts';
 import {
   problemKind,
   type ProblemKindName,
   severities,
   type Severity,
-} from '../../../../shared/problems/problem-kinds.js';
-import type { WordedProblem } from '../../../../shared/problems/problem-texts.js';
-import { runsWithTexts } from '../../core/reads/titles.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
+} from '../../../../shared/problems/problem-kinds.ts';
+import type { WordedProblem } from '../../../../shared/problems/problem-texts.ts';
+import { runsWithTexts } from '../../core/reads/titles.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 
 /** A problem as trackers store it. Fields in snake case are those of the contract. */
 export interface Problem extends WordedProblem {

@@ -1,5 +1,5 @@
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { Finding, Problem } from './problem.js';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { Finding, Problem } from './problem.ts';
 
 /** A suspicion from memory, which a read of the store decides. It gets its problems of the round before. */
 export type Check = (open: readonly Problem[]) => Promise<Finding[]>;

@@ -1,8 +1,8 @@
 import { beforeEach, expect, it } from 'vitest';
-import { GroupSet } from '../../../../shared/access/group-set.js';
-import { Catalog } from '../../store/catalog/catalog.js';
-import type { CatalogRow, CatalogStore } from '../../store/catalog/catalog-store.js';
-import { relayFindings, type RelayReportDeps, reportRelay, retireOutbox } from './relay-reports.js';
+import { GroupSet } from '../../../../shared/access/group-set.ts';
+import { Catalog } from '../../store/catalog/catalog.ts';
+import type { CatalogRow, CatalogStore } from '../../store/catalog/catalog-store.ts';
+import { relayFindings, type RelayReportDeps, reportRelay, retireOutbox } from './relay-reports.ts';
 
 const minuteMs = 60_000;
 let now: number;

@@ -1,12 +1,12 @@
 /** The problems of outboxes. Relays report to any tracker, and the owner of partition 0 judges the stored reports. */
-import { GroupSet } from '../../../../shared/access/group-set.js';
-import { isGrant } from '../../../../shared/access/rights.js';
-import { invalidField, LtsError } from '../../../../shared/errors/lts-error.js';
-import { quoted } from '../../../../shared/errors/quoted.js';
-import type { ReceivedOf } from '../../../../shared/grpc/methods.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { Catalog, DocumentKind } from '../../store/catalog/catalog.js';
-import type { Finding } from './problem.js';
+import { GroupSet } from '../../../../shared/access/group-set.ts';
+import { isGrant } from '../../../../shared/access/rights.ts';
+import { invalidField, LtsError } from '../../../../shared/errors/lts-error.ts';
+import { quoted } from '../../../../shared/errors/quoted.ts';
+import type { ReceivedOf } from '../../../../shared/grpc/methods.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { Catalog, DocumentKind } from '../../store/catalog/catalog.ts';
+import type { Finding } from './problem.ts';
 
 /** The last report on one database. */
 interface RelayReport {

@@ -1,7 +1,7 @@
-import { readJournal, stateOfEntry } from '../../../../shared/workflow/journal.js';
-import type { OwnedGroups } from '../../core/queue/owned-groups.js';
-import type { AttemptRow, InstanceRow } from '../../store/status-store.js';
-import { causeIn, toCause } from './problem.js';
+import { readJournal, stateOfEntry } from '../../../../shared/workflow/journal.ts';
+import type { OwnedGroups } from '../../core/queue/owned-groups.ts';
+import type { AttemptRow, InstanceRow } from '../../store/status-store.ts';
+import { causeIn, toCause } from './problem.ts';
 
 /** A run that is tried again, or has a durable step that is. It is stored, so that the next owner follows it too. */
 export interface RetriedRun {

@@ -1,10 +1,10 @@
-import { GroupSet } from '../../../../shared/access/group-set.js';
-import { type OpenTimes, resolveCalendar, storedCalendarName } from '../../../../shared/calendar/open-times.js';
-import type { AlertRule__Output } from '../../../../shared/grpc/generated/lts/v1/AlertRule.js';
-import type { ProblemKindName, Severity } from '../../../../shared/problems/problem-kinds.js';
-import type { Catalog, Entry } from '../../store/catalog/catalog.js';
-import type { Problem } from './problem.js';
-import { namespaceOfEntry } from '../../../../shared/namespace/groups.js';
+import { GroupSet } from '../../../../shared/access/group-set.ts';
+import { type OpenTimes, resolveCalendar, storedCalendarName } from '../../../../shared/calendar/open-times.ts';
+import type { AlertRule__Output } from '../../../../shared/grpc/generated/lts/v1/AlertRule.ts';
+import type { ProblemKindName, Severity } from '../../../../shared/problems/problem-kinds.ts';
+import type { Catalog, Entry } from '../../store/catalog/catalog.ts';
+import type { Problem } from './problem.ts';
+import { namespaceOfEntry } from '../../../../shared/namespace/groups.ts';
 
 /** An alert rule, prepared for matching. */
 export interface Rule extends AlertRule__Output {

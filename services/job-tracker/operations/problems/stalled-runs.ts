@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { Execution, OwnedGroups } from '../../core/queue/owned-groups.js';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { Execution, OwnedGroups } from '../../core/queue/owned-groups.ts';
 
 /** The time for which an attempt has made no progress. It is stored, so that the next owner goes on counting. */
 export interface QuietAttempt {

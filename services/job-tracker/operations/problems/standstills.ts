@@ -2,26 +2,26 @@
  * Finds stalled runs, retries that fail, and due work that waits behind those or a pause of its key.
  * Memory tells where to look, so a cluster in which all moves reads nothing.
  */
-import { formatInstant } from '../../../../shared/problems/problem-texts.js';
-import { runNamedIn } from '../../../../shared/workflow/step-elsewhere.js';
-import type { Catalog } from '../../store/catalog/catalog.js';
-import { covers, fromRule, rulesOf } from './rules.js';
-import { planFromText } from '../../../../shared/schedule/schedule-plan.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import { formatDuration } from '../../../../shared/time/duration.js';
-import type { Execution, OwnedGroups } from '../../core/queue/owned-groups.js';
-import { type GuardedRuns, type GuardedTask, taskName } from '../../features/schedules/firing/guarded-runs.js';
-import { isOncePerPeriod } from '../../features/schedules/periods/periods.js';
-import { explainKey } from '../status/explain/explain-key.js';
-import { newestRuns } from '../../store/find-runs.js';
-import { keyTextOf, mainKeyOf, stepKeyOf } from '../../store/key-store.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import type { JoinStore } from '../../features/schedules/followers/join.js';
-import { type FollowerCheckDeps, MissingFollowers } from './missing-followers.js';
-import { type Finding, keyOf, type Problem, subjectOf } from './problem.js';
-import { type Check, Rechecks } from './rechecks.js';
-import { attemptFailures, type RetriedRun, RetriedRuns, stepFailures } from './retried-runs.js';
-import { type QuietAttempt, StalledRuns } from './stalled-runs.js';
+import { formatInstant } from '../../../../shared/problems/problem-texts.ts';
+import { runNamedIn } from '../../../../shared/workflow/step-elsewhere.ts';
+import type { Catalog } from '../../store/catalog/catalog.ts';
+import { covers, fromRule, rulesOf } from './rules.ts';
+import { planFromText } from '../../../../shared/schedule/schedule-plan.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import { formatDuration } from '../../../../shared/time/duration.ts';
+import type { Execution, OwnedGroups } from '../../core/queue/owned-groups.ts';
+import { type GuardedRuns, type GuardedTask, taskName } from '../../features/schedules/firing/guarded-runs.ts';
+import { isOncePerPeriod } from '../../features/schedules/periods/periods.ts';
+import { explainKey } from '../status/explain/explain-key.ts';
+import { newestRuns } from '../../store/find-runs.ts';
+import { keyTextOf, mainKeyOf, stepKeyOf } from '../../store/key-store.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import type { JoinStore } from '../../features/schedules/followers/join.ts';
+import { type FollowerCheckDeps, MissingFollowers } from './missing-followers.ts';
+import { type Finding, keyOf, type Problem, subjectOf } from './problem.ts';
+import { type Check, Rechecks } from './rechecks.ts';
+import { attemptFailures, type RetriedRun, RetriedRuns, stepFailures } from './retried-runs.ts';
+import { type QuietAttempt, StalledRuns } from './stalled-runs.ts';
 
 export interface StandstillDeps extends FollowerCheckDeps {
   store: JoinStore &

@@ -1,14 +1,14 @@
 /** Problems that are read from the whole store, by the owner of partition 0. */
-import { counted } from '../../../../shared/text/counted.js';
-import type { FeedbackDelivery } from '../../core/feedback/feedback-delivery.js';
-import type { UnclaimedFeedback } from '../../core/feedback/unclaimed-feedback.js';
-import { RunCounts } from '../statistics/run-counts.js';
-import { minuteMs, type StatisticsStore } from '../../store/statistics-store.js';
-import type { WithStatus } from '../../store/status-store.js';
-import { newestRuns } from '../../store/find-runs.js';
-import type { OpenFailures } from './open-failures.js';
-import { causeIn, type Finding, keyOf, maxProblems, type Problem } from './problem.js';
-import { shellWord } from '../../../../shared/text/shell-word.js';
+import { counted } from '../../../../shared/text/counted.ts';
+import type { FeedbackDelivery } from '../../core/feedback/feedback-delivery.ts';
+import type { UnclaimedFeedback } from '../../core/feedback/unclaimed-feedback.ts';
+import { RunCounts } from '../statistics/run-counts.ts';
+import { minuteMs, type StatisticsStore } from '../../store/statistics-store.ts';
+import type { WithStatus } from '../../store/status-store.ts';
+import { newestRuns } from '../../store/find-runs.ts';
+import type { OpenFailures } from './open-failures.ts';
+import { causeIn, type Finding, keyOf, maxProblems, type Problem } from './problem.ts';
+import { shellWord } from '../../../../shared/text/shell-word.ts';
 
 export interface StoreProblemDeps {
   store: WithStatus<'countFeedback' | 'listInstances' | 'listNextSchedules'> & { statistics: StatisticsStore };

@@ -1,10 +1,10 @@
-import { lruCache } from '../../../../shared/lru-cache.js';
-import type { GroupSet } from '../../../../shared/access/group-set.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { RunCounter } from '../statistics/run-counter.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import { newestRuns } from '../../store/find-runs.js';
-import { maxAheadMs } from './problem.js';
+import { lruCache } from '../../../../shared/lru-cache.ts';
+import type { GroupSet } from '../../../../shared/access/group-set.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { RunCounter } from '../statistics/run-counter.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import { newestRuns } from '../../store/find-runs.ts';
+import { maxAheadMs } from './problem.ts';
 
 interface SuccessDeps {
   store: WithStatus<'listInstances'>;

@@ -1,13 +1,13 @@
 /** Problems of the cluster, as one tracker sees them. */
-import type { Warning } from '../../../../shared/problems/problem-kinds.js';
-import { formatRanges } from '../../../../shared/ranges.js';
-import { isGood } from '../../../../shared/registry/registry.js';
-import { tzdataDiffers } from '../../../../shared/schedule/tzdata.js';
-import type { ClusterDeps } from '../status/cluster-status.js';
-import type { Finding } from './problem.js';
-import type { Catalog } from '../../store/catalog/catalog.js';
-import { trackerReports } from './documents.js';
-import { staleAfterMs } from './overview.js';
+import type { Warning } from '../../../../shared/problems/problem-kinds.ts';
+import { formatRanges } from '../../../../shared/ranges.ts';
+import { isGood } from '../../../../shared/registry/registry.ts';
+import { tzdataDiffers } from '../../../../shared/schedule/tzdata.ts';
+import type { ClusterDeps } from '../status/cluster-status.ts';
+import type { Finding } from './problem.ts';
+import type { Catalog } from '../../store/catalog/catalog.ts';
+import { trackerReports } from './documents.ts';
+import { staleAfterMs } from './overview.ts';
 
 /** Turns warnings into one finding for each reason and group. */
 export function warningFindings(warnings: readonly Warning[]): Finding[] {

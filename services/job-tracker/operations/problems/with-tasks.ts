@@ -1,5 +1,5 @@
-import type { WithStatus } from '../../store/status-store.js';
-import type { Finding, Problem } from './problem.js';
+import type { WithStatus } from '../../store/status-store.ts';
+import type { Finding, Problem } from './problem.ts';
 
 /** Maximum number of runs that one round of a partition reads. The others follow in later rounds. */
 const maxReads = 20;

@@ -1,17 +1,17 @@
-import type { GetRetriesRequest__Output } from '../../../../shared/grpc/generated/lts/v1/GetRetriesRequest.js';
-import { withListedPeriods } from '../../core/reads/repairs/listed-periods.js';
-import type { GetRetriesResponse } from '../../../../shared/grpc/generated/lts/v1/GetRetriesResponse.js';
-import { rerunIdOf } from '../../store/rerun-id.js';
-import { endedFilter } from '../../core/reads/ended-filter.js';
-import type { InstanceState } from '../../store/instance-state.js';
-import type { OwnedGroups } from '../../core/queue/owned-groups.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import { chosenGroups } from '../../core/reads/chosen-groups.js';
-import { toInstance } from '../../core/reads/instance-views.js';
-import { toState } from '../status/list-instances.js';
-import type { Searches } from '../../core/reads/searches.js';
-import { causeOf } from '../../core/reads/failure-cause.js';
-import { pageSize } from '../../../../shared/grpc/pages.js';
+import type { GetRetriesRequest__Output } from '../../../../shared/grpc/generated/lts/v1/GetRetriesRequest.ts';
+import { withListedPeriods } from '../../core/reads/repairs/listed-periods.ts';
+import type { GetRetriesResponse } from '../../../../shared/grpc/generated/lts/v1/GetRetriesResponse.ts';
+import { rerunIdOf } from '../../store/rerun-id.ts';
+import { endedFilter } from '../../core/reads/ended-filter.ts';
+import type { InstanceState } from '../../store/instance-state.ts';
+import type { OwnedGroups } from '../../core/queue/owned-groups.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import { chosenGroups } from '../../core/reads/chosen-groups.ts';
+import { toInstance } from '../../core/reads/instance-views.ts';
+import { toState } from '../status/list-instances.ts';
+import type { Searches } from '../../core/reads/searches.ts';
+import { causeOf } from '../../core/reads/failure-cause.ts';
+import { pageSize } from '../../../../shared/grpc/pages.ts';
 
 export interface RerunsDeps {
   store: WithStatus<'findJobs' | 'listInstances' | 'findStates' | 'findInstance'>;

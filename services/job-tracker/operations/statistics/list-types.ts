@@ -1,11 +1,11 @@
-import type { ListTypesRequest__Output } from '../../../../shared/grpc/generated/lts/v1/ListTypesRequest.js';
-import type { ListTypesResponse } from '../../../../shared/grpc/generated/lts/v1/ListTypesResponse.js';
-import { type CountedRuns, hourMs, minuteMs, type StatisticsStore } from '../../store/statistics-store.js';
-import { chosenGroups } from '../../core/reads/chosen-groups.js';
-import { RunCounts } from './run-counts.js';
-import { byBucket, toNumbers } from './series.js';
-import { partAt, partsOfRange, timeRange } from './time-range.js';
-import { pageOf, pageSize } from '../../../../shared/grpc/pages.js';
+import type { ListTypesRequest__Output } from '../../../../shared/grpc/generated/lts/v1/ListTypesRequest.ts';
+import type { ListTypesResponse } from '../../../../shared/grpc/generated/lts/v1/ListTypesResponse.ts';
+import { type CountedRuns, hourMs, minuteMs, type StatisticsStore } from '../../store/statistics-store.ts';
+import { chosenGroups } from '../../core/reads/chosen-groups.ts';
+import { RunCounts } from './run-counts.ts';
+import { byBucket, toNumbers } from './series.ts';
+import { partAt, partsOfRange, timeRange } from './time-range.ts';
+import { pageOf, pageSize } from '../../../../shared/grpc/pages.ts';
 
 /** Maximum length of a range that is read by the minute. */
 const maxMinuteRangeMs = 3 * hourMs;

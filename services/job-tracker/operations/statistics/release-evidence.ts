@@ -1,6 +1,6 @@
-import { hourMs, minuteMs, type SeenRelease, type StatisticsStore, type Bucket } from '../../store/statistics-store.js';
-import type { WithStatus } from '../../store/status-store.js';
-import { RunCounts } from './run-counts.js';
+import { hourMs, minuteMs, type SeenRelease, type StatisticsStore, type Bucket } from '../../store/statistics-store.ts';
+import type { WithStatus } from '../../store/status-store.ts';
+import { RunCounts } from './run-counts.ts';
 
 /** Retention of the counts by minute, less a margin for clocks that differ. */
 export const minutesKeptMs = 47 * hourMs;

@@ -1,7 +1,7 @@
-import type { Logger } from '../../../../shared/log/logger.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import { storable } from '../../core/complete/storable.js';
-import type { StatisticsStore } from '../../store/statistics-store.js';
+import type { Logger } from '../../../../shared/log/logger.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import { storable } from '../../core/complete/storable.ts';
+import type { StatisticsStore } from '../../store/statistics-store.ts';
 
 /** Maximum number of releases that are remembered as stored. */
 const maxKnownReleases = 10_000;

@@ -1,14 +1,14 @@
 import { beforeEach, describe, expect, it, vi } from 'vitest';
-import { MemoryStatistics } from '../../../../test/kit/memory-statistics.js';
-import { VirtualClock } from '../../../../test/kit/virtual-clock.js';
-import type { GetSeriesRequest__Output } from '../../../../shared/grpc/generated/lts/v1/GetSeriesRequest.js';
-import { silentLogger } from '../../../../shared/log/logger.js';
-import { OwnedGroups } from '../../core/queue/owned-groups.js';
-import { hourMs, minuteMs } from '../../store/statistics-store.js';
-import { listTypes } from './list-types.js';
-import { RunCounter } from './run-counter.js';
-import { Durations } from './run-counts.js';
-import { getSeries } from './series.js';
+import { MemoryStatistics } from '../../../../test/kit/memory-statistics.ts';
+import { VirtualClock } from '../../../../test/kit/virtual-clock.ts';
+import type { GetSeriesRequest__Output } from '../../../../shared/grpc/generated/lts/v1/GetSeriesRequest.ts';
+import { silentLogger } from '../../../../shared/log/logger.ts';
+import { OwnedGroups } from '../../core/queue/owned-groups.ts';
+import { hourMs, minuteMs } from '../../store/statistics-store.ts';
+import { listTypes } from './list-types.ts';
+import { RunCounter } from './run-counter.ts';
+import { Durations } from './run-counts.ts';
+import { getSeries } from './series.ts';
 
 const request: GetSeriesRequest__Output = { node_group: '', node_groups: [], time_from: 0, time_before: 0, step: 0 };
 let store: MemoryStatistics;

@@ -1,7 +1,7 @@
-import type { Logger } from '../../../../shared/log/logger.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { EndName } from '../../core/queue/follow-commits.js';
-import type { GroupQueue, OwnedGroups } from '../../core/queue/owned-groups.js';
+import type { Logger } from '../../../../shared/log/logger.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { EndName } from '../../core/queue/follow-commits.ts';
+import type { GroupQueue, OwnedGroups } from '../../core/queue/owned-groups.ts';
 import {
   type CountedRuns,
   hourMs,
@@ -9,9 +9,9 @@ import {
   type StatisticsStore,
   type Bucket,
   typeKey,
-} from '../../store/statistics-store.js';
-import { type CountName, RunCounts } from './run-counts.js';
-import { RunTotals } from './run-totals.js';
+} from '../../store/statistics-store.ts';
+import { type CountName, RunCounts } from './run-counts.ts';
+import { RunTotals } from './run-totals.ts';
 
 /** Interval at which counts are stored. A killed tracker loses at most that much. */
 export const storeCountsMs = 10_000;

@@ -1,4 +1,4 @@
-import type { Histogram } from '../../../../shared/metrics/histogram.js';
+import type { Histogram } from '../../../../shared/metrics/histogram.ts';
 
 /** Names of the counters, in the order in which they are stored. New ones are added at the end. */
 export const countNames = [

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { RunCounts } from './run-counts.js';
-import { RunTotals } from './run-totals.js';
+import { RunCounts } from './run-counts.ts';
+import { RunTotals } from './run-totals.ts';
 
 it('puts each duration into the bucket of its power of 4, and keeps the exact sum', async () => {
   const nearBound = fc.tuple(fc.nat(14), fc.integer({ min: -1, max: 1 })).map(([power, by]) => 4 ** power + by);

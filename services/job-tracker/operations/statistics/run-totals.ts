@@ -1,5 +1,5 @@
-import { Histogram } from '../../../../shared/metrics/histogram.js';
-import type { RunCounts } from './run-counts.js';
+import { Histogram } from '../../../../shared/metrics/histogram.ts';
+import type { RunCounts } from './run-counts.ts';
 
 /** Maximum number of pairs of group and type that are counted apart, and of groups. Each pair is 22 series. */
 const maxPairs = 200;

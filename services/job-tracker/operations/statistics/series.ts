@@ -1,8 +1,8 @@
-import { invalidField, LtsError } from '../../../../shared/errors/lts-error.js';
-import type { GetSeriesRequest__Output } from '../../../../shared/grpc/generated/lts/v1/GetSeriesRequest.js';
-import type { GetSeriesResponse } from '../../../../shared/grpc/generated/lts/v1/GetSeriesResponse.js';
-import type { Release } from '../../../../shared/grpc/generated/lts/v1/Release.js';
-import type { RunNumbers } from '../../../../shared/grpc/generated/lts/v1/RunNumbers.js';
+import { invalidField, LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { GetSeriesRequest__Output } from '../../../../shared/grpc/generated/lts/v1/GetSeriesRequest.ts';
+import type { GetSeriesResponse } from '../../../../shared/grpc/generated/lts/v1/GetSeriesResponse.ts';
+import type { Release } from '../../../../shared/grpc/generated/lts/v1/Release.ts';
+import type { RunNumbers } from '../../../../shared/grpc/generated/lts/v1/RunNumbers.ts';
 import {
   type CountedRuns,
   hourMs,
@@ -10,11 +10,11 @@ import {
   type SeenRelease,
   type StatisticsStore,
   type Bucket,
-} from '../../store/statistics-store.js';
-import { chosenGroups } from '../../core/reads/chosen-groups.js';
-import { minutesKeptMs } from './release-evidence.js';
-import { RunCounts } from './run-counts.js';
-import { type TimeRange, timeRange } from './time-range.js';
+} from '../../store/statistics-store.ts';
+import { chosenGroups } from '../../core/reads/chosen-groups.ts';
+import { minutesKeptMs } from './release-evidence.ts';
+import { RunCounts } from './run-counts.ts';
+import { type TimeRange, timeRange } from './time-range.ts';
 
 const [maxSteps, usualSteps] = [2_000, 120];
 /** Lengths of steps to choose from. */

@@ -1,5 +1,5 @@
-import { invalidField } from '../../../../shared/errors/lts-error.js';
-import { refuseSeconds } from '../../../../shared/job/field-checks.js';
+import { invalidField } from '../../../../shared/errors/lts-error.ts';
+import { refuseSeconds } from '../../../../shared/job/field-checks.ts';
 
 /** A period of time, without its end. */
 export interface TimeRange {

@@ -1,11 +1,11 @@
-import { invalidField, LtsError } from '../../../../shared/errors/lts-error.js';
-import type { AuditEntry, AuditEntry__Output } from '../../../../shared/grpc/generated/lts/v1/AuditEntry.js';
-import type { ListAuditRequest__Output } from '../../../../shared/grpc/generated/lts/v1/ListAuditRequest.js';
-import type { ListAuditResponse } from '../../../../shared/grpc/generated/lts/v1/ListAuditResponse.js';
-import { refuseSeconds } from '../../../../shared/job/field-checks.js';
-import type { AuditRow, WithAudit } from '../../store/audit-store.js';
-import { chosenGroups } from '../../core/reads/chosen-groups.js';
-import { pageSize, pageToken } from '../../../../shared/grpc/pages.js';
+import { invalidField, LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { AuditEntry, AuditEntry__Output } from '../../../../shared/grpc/generated/lts/v1/AuditEntry.ts';
+import type { ListAuditRequest__Output } from '../../../../shared/grpc/generated/lts/v1/ListAuditRequest.ts';
+import type { ListAuditResponse } from '../../../../shared/grpc/generated/lts/v1/ListAuditResponse.ts';
+import { refuseSeconds } from '../../../../shared/job/field-checks.ts';
+import type { AuditRow, WithAudit } from '../../store/audit-store.ts';
+import { chosenGroups } from '../../core/reads/chosen-groups.ts';
+import { pageSize, pageToken } from '../../../../shared/grpc/pages.ts';
 
 /** Maximum number of entries that a gateway adds at once. */
 const maxRecordsPerCall = 1_000;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { VirtualClock } from '../../../../test/kit/virtual-clock.js';
-import { DiskForecast } from './disk-forecast.js';
+import { VirtualClock } from '../../../../test/kit/virtual-clock.ts';
+import { DiskForecast } from './disk-forecast.ts';
 
 const gb = 1024 ** 3;
 const hourMs = 3_600_000;

@@ -1,8 +1,8 @@
-import { formatSize } from '../../../../shared/config/kinds.js';
-import { formatDuration } from '../../../../shared/time/duration.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { StoreHealth, StoreWarning } from '../../store/store-health.js';
-import type { WithStatus } from '../../store/status-store.js';
+import { formatSize } from '../../../../shared/config/kinds.ts';
+import { formatDuration } from '../../../../shared/time/duration.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { StoreHealth, StoreWarning } from '../../store/store-health.ts';
+import type { WithStatus } from '../../store/status-store.ts';
 
 /** Interval between samples. The pace is that of the last hour, and known after the first interval. */
 const sampleEveryMs = 10 * 60_000;

@@ -1,10 +1,10 @@
-import type { GroupLimits as GroupLimitsView } from '../../../../shared/grpc/generated/lts/v1/GroupLimits.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { toKeyLimits, toLimits } from '../../core/reads/limit-views.js';
-import type { Ownership } from '../../core/ownership/ownership.js';
-import type { CommitPipeline, Settle } from '../../core/queue/commit-pipeline.js';
-import type { GroupQueue, OwnedGroups } from '../../core/queue/owned-groups.js';
+import type { GroupLimits as GroupLimitsView } from '../../../../shared/grpc/generated/lts/v1/GroupLimits.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { toKeyLimits, toLimits } from '../../core/reads/limit-views.ts';
+import type { Ownership } from '../../core/ownership/ownership.ts';
+import type { CommitPipeline, Settle } from '../../core/queue/commit-pipeline.ts';
+import type { GroupQueue, OwnedGroups } from '../../core/queue/owned-groups.ts';
 import {
   type GroupLimits,
   type Limit,
@@ -12,10 +12,10 @@ import {
   pausedLimit,
   splitPause,
   timedPauseEnd,
-} from '../../store/group-limits.js';
-import { allKeys, type KeyLimitChange, type KeyLimits, type LimitKey } from '../../store/key-store.js';
-import type { WithStatus } from '../../store/status-store.js';
-import type { Dispatcher } from '../../core/dispatch/dispatcher.js';
+} from '../../store/group-limits.ts';
+import { allKeys, type KeyLimitChange, type KeyLimits, type LimitKey } from '../../store/key-store.ts';
+import type { WithStatus } from '../../store/status-store.ts';
+import type { Dispatcher } from '../../core/dispatch/dispatcher.ts';
 
 export interface LimitSettingDeps {
   ownership: Pick<Ownership, 'require'>;

@@ -1,13 +1,13 @@
-import type { ListFeedbackRequest__Output } from '../../../../shared/grpc/generated/lts/v1/ListFeedbackRequest.js';
-import type { ListFeedbackResponse } from '../../../../shared/grpc/generated/lts/v1/ListFeedbackResponse.js';
-import type { UnclaimedFeedback } from '../../core/feedback/unclaimed-feedback.js';
-import type { Ownership } from '../../core/ownership/ownership.js';
-import { isChosen } from '../../store/group-choice.js';
-import type { WithStatus } from '../../store/status-store.js';
-import { chosenGroups } from '../../core/reads/chosen-groups.js';
-import { fitText, textLimit } from '../../core/reads/fit-texts.js';
-import { toJobResult } from '../../core/reads/instance-views.js';
-import { queuePage } from '../../../../shared/grpc/pages.js';
+import type { ListFeedbackRequest__Output } from '../../../../shared/grpc/generated/lts/v1/ListFeedbackRequest.ts';
+import type { ListFeedbackResponse } from '../../../../shared/grpc/generated/lts/v1/ListFeedbackResponse.ts';
+import type { UnclaimedFeedback } from '../../core/feedback/unclaimed-feedback.ts';
+import type { Ownership } from '../../core/ownership/ownership.ts';
+import { isChosen } from '../../store/group-choice.ts';
+import type { WithStatus } from '../../store/status-store.ts';
+import { chosenGroups } from '../../core/reads/chosen-groups.ts';
+import { fitText, textLimit } from '../../core/reads/fit-texts.ts';
+import { toJobResult } from '../../core/reads/instance-views.ts';
+import { queuePage } from '../../../../shared/grpc/pages.ts';
 
 export interface FeedbackListDeps {
   store: WithStatus<'listFeedback'>;

@@ -1,10 +1,10 @@
-import { invalidField } from '../../../../shared/errors/lts-error.js';
-import type { ListLogsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/ListLogsRequest.js';
-import type { ListLogsResponse } from '../../../../shared/grpc/generated/lts/v1/ListLogsResponse.js';
-import type { WithStatus } from '../../store/status-store.js';
-import { findInstance, type FindDeps } from '../../core/reads/find-instance.js';
-import { toLogLine } from '../../core/reads/instance-views.js';
-import { pageSize, pageToken } from '../../../../shared/grpc/pages.js';
+import { invalidField } from '../../../../shared/errors/lts-error.ts';
+import type { ListLogsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/ListLogsRequest.ts';
+import type { ListLogsResponse } from '../../../../shared/grpc/generated/lts/v1/ListLogsResponse.ts';
+import type { WithStatus } from '../../store/status-store.ts';
+import { findInstance, type FindDeps } from '../../core/reads/find-instance.ts';
+import { toLogLine } from '../../core/reads/instance-views.ts';
+import { pageSize, pageToken } from '../../../../shared/grpc/pages.ts';
 
 const maxTailLines = 100_000;
 

@@ -1,8 +1,8 @@
-import { isId } from '../../../../shared/ids.js';
-import { liveStates } from '../../../../shared/job/run-states.js';
-import { partIds } from '../../../../shared/workflow/part-id.js';
-import type { InstanceFilter, InstanceRow, WithStatus } from '../../store/status-store.js';
-import { keyAfterParts, partKey } from '../../store/task-key.js';
+import { isId } from '../../../../shared/ids.ts';
+import { liveStates } from '../../../../shared/job/run-states.ts';
+import { partIds } from '../../../../shared/workflow/part-id.ts';
+import type { InstanceFilter, InstanceRow, WithStatus } from '../../store/status-store.ts';
+import { keyAfterParts, partKey } from '../../store/task-key.ts';
 
 /** A page of instances, and the token of the next one. */
 export interface TokenPage {

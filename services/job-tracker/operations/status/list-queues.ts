@@ -1,11 +1,11 @@
-import type { ListQueuesRequest__Output } from '../../../../shared/grpc/generated/lts/v1/ListQueuesRequest.js';
-import type { Queue } from '../../../../shared/grpc/generated/lts/v1/Queue.js';
-import type { WorkerDirectory } from '../../core/dispatch/worker-directory.js';
-import type { UnclaimedFeedback } from '../../core/feedback/unclaimed-feedback.js';
-import type { Ownership } from '../../core/ownership/ownership.js';
-import type { OwnedGroups } from '../../core/queue/owned-groups.js';
-import type { WithStatus } from '../../store/status-store.js';
-import { toQueue } from '../../core/reads/instance-views.js';
+import type { ListQueuesRequest__Output } from '../../../../shared/grpc/generated/lts/v1/ListQueuesRequest.ts';
+import type { Queue } from '../../../../shared/grpc/generated/lts/v1/Queue.ts';
+import type { WorkerDirectory } from '../../core/dispatch/worker-directory.ts';
+import type { UnclaimedFeedback } from '../../core/feedback/unclaimed-feedback.ts';
+import type { Ownership } from '../../core/ownership/ownership.ts';
+import type { OwnedGroups } from '../../core/queue/owned-groups.ts';
+import type { WithStatus } from '../../store/status-store.ts';
+import { toQueue } from '../../core/reads/instance-views.ts';
 
 export interface QueueDeps {
   store: WithStatus<'countFeedback' | 'countBackoffs'>;

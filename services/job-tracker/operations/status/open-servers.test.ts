@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { Member, Registry } from '../../../../shared/registry/registry.js';
-import { OpenServers } from './open-servers.js';
+import type { Member, Registry } from '../../../../shared/registry/registry.ts';
+import { OpenServers } from './open-servers.ts';
 
 function warningsOf(trackers: Record<string, Member['tls']>, gateways: Record<string, Member['tls']>): string[] {
   const registry = {

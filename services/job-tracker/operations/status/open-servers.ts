@@ -1,5 +1,5 @@
-import type { Warning } from '../../../../shared/problems/problem-kinds.js';
-import type { Member, Registry } from '../../../../shared/registry/registry.js';
+import type { Warning } from '../../../../shared/problems/problem-kinds.ts';
+import type { Member, Registry } from '../../../../shared/registry/registry.ts';
 
 const kinds = ['job-tracker', 'job-client'] as const;
 

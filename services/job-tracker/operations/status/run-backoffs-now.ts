@@ -1,20 +1,20 @@
-import type { StartCheck } from '../../../../shared/access/job-rights.js';
-import { invalidField } from '../../../../shared/errors/lts-error.js';
-import type { RunBackoffsNowRequest__Output } from '../../../../shared/grpc/generated/lts/v1/RunBackoffsNowRequest.js';
-import type { RunBackoffsNowResponse } from '../../../../shared/grpc/generated/lts/v1/RunBackoffsNowResponse.js';
-import { pageToken } from '../../../../shared/grpc/pages.js';
-import { shortText } from '../../../../shared/job/field-checks.js';
-import { groupCheck, taskIdCheck } from '../../../../shared/job/job-names.js';
-import { withDueEntry } from '../../../../shared/workflow/early-wake.js';
-import { isInBackoff, readJournal } from '../../../../shared/workflow/journal.js';
-import { journalOf } from '../../core/queue/stored-journal.js';
-import { toInstance } from '../../core/reads/instance-views.js';
-import type { Hurry } from '../../store/key-store.js';
-import type { InstanceRow, WithStatus } from '../../store/status-store.js';
-import { requireRun } from '../../core/reads/require-run.js';
-import { requireStartAround } from '../../core/reads/require-start-around.js';
-import { hurry, type RunNowDeps } from './run-now.js';
-import { jobOf } from '../../features/waiting/run-state.js';
+import type { StartCheck } from '../../../../shared/access/job-rights.ts';
+import { invalidField } from '../../../../shared/errors/lts-error.ts';
+import type { RunBackoffsNowRequest__Output } from '../../../../shared/grpc/generated/lts/v1/RunBackoffsNowRequest.ts';
+import type { RunBackoffsNowResponse } from '../../../../shared/grpc/generated/lts/v1/RunBackoffsNowResponse.ts';
+import { pageToken } from '../../../../shared/grpc/pages.ts';
+import { shortText } from '../../../../shared/job/field-checks.ts';
+import { groupCheck, taskIdCheck } from '../../../../shared/job/job-names.ts';
+import { withDueEntry } from '../../../../shared/workflow/early-wake.ts';
+import { isInBackoff, readJournal } from '../../../../shared/workflow/journal.ts';
+import { journalOf } from '../../core/queue/stored-journal.ts';
+import { toInstance } from '../../core/reads/instance-views.ts';
+import type { Hurry } from '../../store/key-store.ts';
+import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import { requireRun } from '../../core/reads/require-run.ts';
+import { requireStartAround } from '../../core/reads/require-start-around.ts';
+import { hurry, type RunNowDeps } from './run-now.ts';
+import { jobOf } from '../../features/waiting/run-state.ts';
 
 export type BackoffDeps = RunNowDeps & { store: WithStatus<'listInstances'> };
 

@@ -1,4 +1,4 @@
-import type { CatalogRow } from './catalog-store.js';
+import type { CatalogRow } from './catalog-store.ts';
 
 /** The place in the catalog of the store's last adoption. Copies that were made before it lack it. */
 export const adoptionEntry = { kind: 'adoption', name: 'store' } as const;

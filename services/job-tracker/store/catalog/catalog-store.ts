@@ -1,4 +1,4 @@
-import type { HeldEpoch } from '../queue-store.js';
+import type { HeldEpoch } from '../queue-store.ts';
 
 /** A small, named object. */
 export interface CatalogRow {

@@ -1,9 +1,9 @@
-import { catalogKinds } from '../../../../shared/catalog/kinds.js';
-import { withDefaults } from '../../../../shared/catalog/entries.js';
-import type { KindName, ValueOf } from '../../../../shared/catalog/kind.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { CatalogRow, CatalogStore } from './catalog-store.js';
-import type { HeldEpoch } from '../queue-store.js';
+import { catalogKinds } from '../../../../shared/catalog/kinds.ts';
+import { withDefaults } from '../../../../shared/catalog/entries.ts';
+import type { KindName, ValueOf } from '../../../../shared/catalog/kind.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { CatalogRow, CatalogStore } from './catalog-store.ts';
+import type { HeldEpoch } from '../queue-store.ts';
 
 /** An entry in memory. Its value is shared, and must not be changed. */
 export interface Entry<Value> extends CatalogRow {

@@ -1,4 +1,4 @@
-import type { AttemptEnd } from '../transitions.js';
+import type { AttemptEnd } from '../transitions.ts';
 
 /** The number of a group's runs that wait in a backoff. */
 export interface BackoffCount {

@@ -1,8 +1,8 @@
-import type { AttemptOutcome, FinalState, InstanceState } from '../instance-state.js';
-import { type EndCause, endCauseNames } from '../../../../shared/job/ends/end-cause.js';
-import type { LogRow } from '../log-and-feedback-rows.js';
-import type { LeftRuns } from '../schedule-store.js';
-import type { NextAttempt } from '../transitions.js';
+import type { AttemptOutcome, FinalState, InstanceState } from '../instance-state.ts';
+import { type EndCause, endCauseNames } from '../../../../shared/job/ends/end-cause.ts';
+import type { LogRow } from '../log-and-feedback-rows.ts';
+import type { LeftRuns } from '../schedule-store.ts';
+import type { NextAttempt } from '../transitions.ts';
 
 /** Stored numbers of the states. They equal those of the contract's InstanceState. */
 export const stateCodes: Record<InstanceState, number> = {

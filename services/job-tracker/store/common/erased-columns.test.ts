@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import { unknownField } from '../../../../shared/job/unknown-field.js';
-import { haveSameData } from '../../core/history/same-data.js';
-import { erasedColumns } from './erased-columns.js';
+import { encodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { unknownField } from '../../../../shared/job/unknown-field.ts';
+import { haveSameData } from '../../core/history/same-data.ts';
+import { erasedColumns } from './erased-columns.ts';
 
 const jobWith = (text: string): Buffer => encodeJob({ task_id: 't', node_group: 'g', payload: Buffer.from(text) });
 const row = { job: jobWith('secret'), policy: null, checkpoint: null };

@@ -1,7 +1,7 @@
 /** The columns of an erased run in both stores. They keep what decides whether its work may run again. */
-import { withoutMarks } from '../../../../shared/workflow/replay-mark.js';
-import { erasedJob } from './erased-job.js';
-import { policyOf, policyText } from './policy-text.js';
+import { withoutMarks } from '../../../../shared/workflow/replay-mark.ts';
+import { erasedJob } from './erased-job.ts';
+import { policyOf, policyText } from './policy-text.ts';
 
 /** Number of runs that one transaction erases. Their jobs are in memory together. */
 export const erasedPerStep = 50;

@@ -3,10 +3,10 @@
  * The mark is a field that no release knows, so no caller can send it.
  */
 import { createHash } from 'node:crypto';
-import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { Job, Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { JobFieldName } from '../../../../shared/job/job-field.js';
-import { fieldsWhere } from '../../../../shared/job/job-fields.js';
+import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { Job, Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { JobFieldName } from '../../../../shared/job/job-field.ts';
+import { fieldsWhere } from '../../../../shared/job/job-fields.ts';
 
 /** The tag of field 999 with 32 bits. */
 const mark = Buffer.from([0xbd, 0x3e]);

@@ -1,4 +1,4 @@
-import type { GroupLimits } from '../group-limits.js';
+import type { GroupLimits } from '../group-limits.ts';
 
 /** The limits of a group as both stores return them. */
 export type LimitColumns = Record<keyof GroupLimits, number | null>;

@@ -1,13 +1,13 @@
-import { hasReplayMark, withoutMarks } from '../../../../shared/workflow/replay-mark.js';
-import { demandsPeriods } from '../placement-rule.js';
-import { endCauseOf } from '../../../../shared/job/ends/end-cause.js';
-import { outcomeOf } from './codes.js';
-import { hookMarkIn } from '../../../../shared/shards/hook-mark.js';
-import { dueOf } from '../waits-for.js';
-import type { AttemptRow, Dismissal, InstanceRow } from '../status-store.js';
-import { namesOf } from '../task-key.js';
-import { policyOf } from './policy-text.js';
-import { type RunStateColumns, runStateOf } from './run-state-columns.js';
+import { hasReplayMark, withoutMarks } from '../../../../shared/workflow/replay-mark.ts';
+import { demandsPeriods } from '../placement-rule.ts';
+import { endCauseOf } from '../../../../shared/job/ends/end-cause.ts';
+import { outcomeOf } from './codes.ts';
+import { hookMarkIn } from '../../../../shared/shards/hook-mark.ts';
+import { dueOf } from '../waits-for.ts';
+import type { AttemptRow, Dismissal, InstanceRow } from '../status-store.ts';
+import { namesOf } from '../task-key.ts';
+import { policyOf } from './policy-text.ts';
+import { type RunStateColumns, runStateOf } from './run-state-columns.ts';
 
 type Plain = 'seq' | 'nodeGroup' | 'taskId' | 'type' | 'priority' | 'attempts' | 'retryTimes' | 'lostTimes';
 

@@ -1,5 +1,5 @@
 /** SQL of both stores for the runs that their group keeps beyond the retention. */
-import { ignoredCode, stateCodes } from './codes.js';
+import { ignoredCode, stateCodes } from './codes.ts';
 
 /** Selects the longest time for which a group keeps runs, as `ms`. */
 export const longestKeepSql = (schema: string): string =>

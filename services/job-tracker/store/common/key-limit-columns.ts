@@ -1,4 +1,4 @@
-import type { KeyLimits, KeyRow } from '../key-store.js';
+import type { KeyLimits, KeyRow } from '../key-store.ts';
 
 /** The limits of a key as both stores return them. SQLite has numbers for flags. */
 export interface KeyLimitColumns {

@@ -1,9 +1,9 @@
-import { urgentPriority } from '../../../../shared/job/limit-fields.js';
-import { type KeyLimits, maxReadyPerKey } from '../key-store.js';
-import type { ReadyKey } from '../queue-rows.js';
-import { heldUntil } from '../schedule-store.js';
-import type { QueuedPlacement } from '../transitions.js';
-import { burstOf } from '../group-limits.js';
+import { urgentPriority } from '../../../../shared/job/limit-fields.ts';
+import { type KeyLimits, maxReadyPerKey } from '../key-store.ts';
+import type { ReadyKey } from '../queue-rows.ts';
+import { heldUntil } from '../schedule-store.ts';
+import type { QueuedPlacement } from '../transitions.ts';
+import { burstOf } from '../group-limits.ts';
 
 /*
  * The rules for the turn of a key. postgres/functions/keys/ has the same in SQL, and the store's suite compares both.

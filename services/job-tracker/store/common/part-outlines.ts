@@ -1,9 +1,9 @@
-import { addedByPrefix } from '../../../../shared/grpc/codecs/job-codec.js';
-import { partIds, partPrefixOf } from '../../../../shared/workflow/part-id.js';
-import type { IdRange, PartOutline } from '../status-store.js';
-import { namesOf, partsTask, storedFormOf, unguardedRunKeys } from '../task-key.js';
-import { stateOf } from './codes.js';
-import { policyOf } from './policy-text.js';
+import { addedByPrefix } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { partIds, partPrefixOf } from '../../../../shared/workflow/part-id.ts';
+import type { IdRange, PartOutline } from '../status-store.ts';
+import { namesOf, partsTask, storedFormOf, unguardedRunKeys } from '../task-key.ts';
+import { stateOf } from './codes.ts';
+import { policyOf } from './policy-text.ts';
 
 /** Limits of one page of outlines: its rows, and the bytes of the jobs that the store searches. */
 export const maxOutlineRows = 5_000;

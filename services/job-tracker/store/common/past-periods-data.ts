@@ -1,4 +1,4 @@
-import type { PastPeriods } from '../schedule-store.js';
+import type { PastPeriods } from '../schedule-store.ts';
 
 /** A row of the table `past_periods`, as both SQL stores select it. */
 export type PastPeriodsData = Omit<PastPeriods, 'lastRuns'> & { lastRuns: string | null };

@@ -2,9 +2,9 @@
  * The column `policy`: a JSON array of four numbers, the law of retries, and the further members. SQL only passes it on;
  * a member that SQL needs is copied into a column of its own.
  */
-import { ruleOf } from '../placement-rule.js';
-import type { RetryLaw } from '../../../../shared/job/ends/retry-delay.js';
-import type { RunPolicy } from '../queue-rows.js';
+import { ruleOf } from '../placement-rule.ts';
+import type { RetryLaw } from '../../../../shared/job/ends/retry-delay.ts';
+import type { RunPolicy } from '../queue-rows.ts';
 
 const defaults: RunPolicy = Object.freeze({ maxRetryTimes: 0, timeoutMs: 0, maxLost: 3, failOnLoss: false });
 

@@ -1,5 +1,5 @@
-import { messageOf } from '../../../../shared/errors/lts-error.js';
-import type { Outcome, Transition } from '../transitions.js';
+import { messageOf } from '../../../../shared/errors/lts-error.ts';
+import type { Outcome, Transition } from '../transitions.ts';
 
 /** Makes the outcome of the one transition of a batch that the store refuses. Nothing of it is stored. */
 export function refused({ kind }: Transition, error: unknown): Outcome {

@@ -1,5 +1,5 @@
-import { heldByKeyUntil } from '../key-store.js';
-import { type GuardedRun, heldUntil } from '../schedule-store.js';
+import { heldByKeyUntil } from '../key-store.ts';
+import { type GuardedRun, heldUntil } from '../schedule-store.ts';
 
 /** Returns the phase of a schedule's run from its row. */
 export function runPhaseOf(isWaiting: boolean, dueAt: number, isAsleep: boolean): GuardedRun['phase'] {

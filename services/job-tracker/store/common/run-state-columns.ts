@@ -1,5 +1,5 @@
-import { maxSignals, maxStateBytes } from '../../../../shared/job/run-state.js';
-import type { RunState, Signal, SignalOutcome } from '../run-state-store.js';
+import { maxSignals, maxStateBytes } from '../../../../shared/job/run-state.ts';
+import type { RunState, Signal, SignalOutcome } from '../run-state-store.ts';
 
 /** The state of a run as stored. The signals are a JSON object. */
 export interface RunStateColumns {

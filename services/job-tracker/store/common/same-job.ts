@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
-import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.js';
-import { dataHashOf, erasedJob, isErasedJob } from './erased-job.js';
-import { hashedTaskIds } from '../../../../shared/job/names/hashed-names.js';
-import { withValidText } from '../../../../shared/job/names/valid-text.js';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { dataHashOf, erasedJob, isErasedJob } from './erased-job.ts';
+import { hashedTaskIds } from '../../../../shared/job/names/hashed-names.ts';
+import { withValidText } from '../../../../shared/job/names/valid-text.ts';
 
 /** Whether the bytes are equal or encode equal jobs. Maps have no order on the wire. */
 export function sameJob(stored: Buffer, sent: Buffer): boolean {

@@ -1,4 +1,4 @@
-import type { PastSchedule } from '../schedule-store.js';
+import type { PastSchedule } from '../schedule-store.ts';
 
 /** Result of one step of the search for a past schedule. The times are the newest ones of that step. */
 export interface PastStep extends Pick<PastSchedule, 'lastAt' | 'answeredAt'> {

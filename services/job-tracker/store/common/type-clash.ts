@@ -1,5 +1,5 @@
-import type { Admit, AdmitOutcome } from '../transitions.js';
-import { givenFormOf } from '../task-key.js';
+import type { Admit, AdmitOutcome } from '../transitions.ts';
+import { givenFormOf } from '../task-key.ts';
 
 /** Makes the refusal of a job with `sameTypeOnly` whose task id is taken by another type. */
 export function typeClash(

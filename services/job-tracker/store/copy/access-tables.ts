@@ -1,4 +1,4 @@
-import type { CopiedTable } from './copied-table.js';
+import type { CopiedTable } from './copied-table.ts';
 
 /** The tables of the audit, tokens and logins. */
 export const accessTables: readonly CopiedTable[] = [

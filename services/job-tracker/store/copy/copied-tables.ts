@@ -1,6 +1,6 @@
-import { heldUntil } from '../schedule-store.js';
-import type { CopiedTable } from './copied-table.js';
-import { accessTables } from './access-tables.js';
+import { heldUntil } from '../schedule-store.ts';
+import type { CopiedTable } from './copied-table.ts';
+import { accessTables } from './access-tables.ts';
 
 const ofGroup = 'JOIN node_group g ON g.group_id = i.group_id';
 /** PostgreSQL keeps the submission of a live schedule outside the table of instances. */

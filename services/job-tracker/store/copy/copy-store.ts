@@ -1,19 +1,19 @@
 import { existsSync } from 'node:fs';
-import type { CopiedTable } from './copied-table.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { idFromBytes } from '../../../../shared/ids.js';
-import { partitionOf } from '../../../../shared/partition.js';
-import { counted } from '../../../../shared/text/counted.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import { policyOf } from '../common/policy-text.js';
-import { demandColumn } from '../demand.js';
-import type { Connection } from '../postgres/connections/connection.js';
-import { findProblems } from '../postgres/invariants.js';
-import { onConnection, openStore, type Wanted as WantedPostgres } from '../postgres/open.js';
-import { replaceRegistry } from '../postgres/registry/stored-registry.js';
-import { openForReading, openForWriting } from '../sqlite/database.js';
-import { LockWait } from '../sqlite/lock-wait.js';
-import { copiedTables } from './copied-tables.js';
+import type { CopiedTable } from './copied-table.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { idFromBytes } from '../../../../shared/ids.ts';
+import { partitionOf } from '../../../../shared/partition.ts';
+import { counted } from '../../../../shared/text/counted.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import { policyOf } from '../common/policy-text.ts';
+import { demandColumn } from '../demand.ts';
+import type { Connection } from '../postgres/connections/connection.ts';
+import { findProblems } from '../postgres/invariants.ts';
+import { onConnection, openStore, type Wanted as WantedPostgres } from '../postgres/open.ts';
+import { replaceRegistry } from '../postgres/registry/stored-registry.ts';
+import { openForReading, openForWriting } from '../sqlite/database.ts';
+import { LockWait } from '../sqlite/lock-wait.ts';
+import { copiedTables } from './copied-tables.ts';
 
 type Database = ReturnType<typeof openForReading>;
 

@@ -1,7 +1,7 @@
-import type { Revocation } from '../../../../shared/access/tokens/revocations.js';
-import { type AuditFilter, maxAuditScan, type AuditRow, auditStep } from '../audit-store.js';
-import type { RunStatement } from './connections/ordered-calls.js';
-import { own } from './function-sets.js';
+import type { Revocation } from '../../../../shared/access/tokens/revocations.ts';
+import { type AuditFilter, maxAuditScan, type AuditRow, auditStep } from '../audit-store.ts';
+import type { RunStatement } from './connections/ordered-calls.ts';
+import { own } from './function-sets.ts';
 
 const columns = `at, jobs, caller, via, address, method, node_group AS "nodeGroup", target, old_value AS "oldValue", new_value AS "newValue",
   reason, message`;

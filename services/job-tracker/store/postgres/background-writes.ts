@@ -1,9 +1,9 @@
-import { gapText } from '../../../../shared/log/run-log-limit.js';
-import { droppingLines, type FeedbackSettlement, type LogRow } from '../log-and-feedback-rows.js';
-import { levelCodes } from '../common/codes.js';
-import type { RunStatement } from './connections/ordered-calls.js';
-import { PgFailure } from './pg-errors.js';
-import { own } from './function-sets.js';
+import { gapText } from '../../../../shared/log/run-log-limit.ts';
+import { droppingLines, type FeedbackSettlement, type LogRow } from '../log-and-feedback-rows.ts';
+import { levelCodes } from '../common/codes.ts';
+import type { RunStatement } from './connections/ordered-calls.ts';
+import { PgFailure } from './pg-errors.ts';
+import { own } from './function-sets.ts';
 
 /** Number of rows of one statement. Small, since its locks and pages are also needed by commits. */
 const stepRows = 200;

@@ -1,6 +1,6 @@
-import type { CatalogRow, CatalogStore } from '../catalog/catalog-store.js';
-import type { HeldEpoch } from '../queue-store.js';
-import type { RunStatement } from './connections/ordered-calls.js';
+import type { CatalogRow, CatalogStore } from '../catalog/catalog-store.ts';
+import type { HeldEpoch } from '../queue-store.ts';
+import type { RunStatement } from './connections/ordered-calls.ts';
 
 type Row = CatalogRow & Record<string, unknown>;
 

@@ -1,18 +1,18 @@
-import type { Logger } from '../../../../shared/log/logger.js';
-import type { Registry, RegistryKind } from '../../../../shared/registry/registry.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import type { DurabilitySetting } from '../durability-settings.js';
-import type { QueueStore } from '../queue-store.js';
-import type { Timelines } from '../rewinds.js';
-import type { StoreTools } from '../store-tools.js';
-import type { Copied } from '../copy/copy-store.js';
-import { serverName } from './connections/connection.js';
-import { postgresUrlOf } from './connections/password-file.js';
-import { forgetTimelines, loadTimelines, timelinesOf } from './connections/timelines.js';
-import { migrations, presentVersions } from './migrate.js';
-import { onConnection } from './open.js';
-import { createPostgresStore } from './postgres-store.js';
-import type { ProcessLeaseOptions } from './process-lease.js';
+import type { Logger } from '../../../../shared/log/logger.ts';
+import type { Registry, RegistryKind } from '../../../../shared/registry/registry.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import type { DurabilitySetting } from '../durability-settings.ts';
+import type { QueueStore } from '../queue-store.ts';
+import type { Timelines } from '../rewinds.ts';
+import type { StoreTools } from '../store-tools.ts';
+import type { Copied } from '../copy/copy-store.ts';
+import { serverName } from './connections/connection.ts';
+import { postgresUrlOf } from './connections/password-file.ts';
+import { forgetTimelines, loadTimelines, timelinesOf } from './connections/timelines.ts';
+import { migrations, presentVersions } from './migrate.ts';
+import { onConnection } from './open.ts';
+import { createPostgresStore } from './postgres-store.ts';
+import type { ProcessLeaseOptions } from './process-lease.ts';
 
 /** The settings of a tracker that concern PostgreSQL. */
 interface PostgresSettings extends Record<'postgresUrl' | 'postgresPasswordFile' | 'nodeId', string | undefined> {
@@ -63,15 +63,15 @@ export function configuredPostgres(settings: PostgresSettings, clock: Clock): Co
     store: (partitions, registry, lock) =>
       createPostgresStore({ ...link, ...wanted, dataDir, keeps, isSchemaFixed, partitions, registry, lock }),
     registry: async (sessionTimeoutMs, log) =>
-      new (await import('./registry/postgres-registry.js')).PostgresRegistry({ ...link, sessionTimeoutMs, log }),
+      new (await import('./registry/postgres-registry.ts')).PostgresRegistry({ ...link, sessionTimeoutMs, log }),
     tools: async (partitions) => {
       loadTimelines(server, dataDir);
-      return new (await import('./postgres-tools.js')).PostgresTools(url, pooled, { ...wanted, partitions }, clock);
+      return new (await import('./postgres-tools.ts')).PostgresTools(url, pooled, { ...wanted, partitions }, clock);
     },
     copyFrom: async (file, lockWaitMs, partitions) => {
       loadTimelines(server, dataDir);
       const target = { url, pooled, wanted: { ...wanted, keeps, partitions } };
-      return (await import('../copy/copy-store.js')).copyStore({ file, cluster, lockWaitMs }, target, clock);
+      return (await import('../copy/copy-store.ts')).copyStore({ file, cluster, lockWaitMs }, target, clock);
     },
     isMissing: () =>
       onConnection(look, clock, async (made) => !(await presentVersions(made, server, migrations))).catch(() => false),

@@ -2,11 +2,11 @@ import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { trustedCertificates } from '../../../../shared/config/trusted-certificates.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { PostgresAddress } from '../../../../shared/postgres/address.js';
-import type { Target } from './connections/connection.js';
-import { withPassword } from './connections/password-file.js';
+import { trustedCertificates } from '../../../../shared/config/trusted-certificates.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { PostgresAddress } from '../../../../shared/postgres/address.ts';
+import type { Target } from './connections/connection.ts';
+import { withPassword } from './connections/password-file.ts';
 
 /** Parameters that pg_dump gets as they are. It refuses those of other drivers. */
 const dumpParameters = ['options', 'channel_binding', 'connect_timeout', 'gssencmode', 'sslcrl'];

@@ -1,10 +1,10 @@
 /** Dismissals of failures, and the reads of backoffs. */
-import type { BackoffCount } from '../common/backoff.js';
-import { heldUntil } from '../schedule-store.js';
-import type { Dismissal } from '../status-store.js';
-import type { RunStatement } from './connections/ordered-calls.js';
-import { own } from './function-sets.js';
-import { sqlCodes } from './sql-codes.js';
+import type { BackoffCount } from '../common/backoff.ts';
+import { heldUntil } from '../schedule-store.ts';
+import type { Dismissal } from '../status-store.ts';
+import type { RunStatement } from './connections/ordered-calls.ts';
+import { own } from './function-sets.ts';
+import { sqlCodes } from './sql-codes.ts';
 
 /** Whether the row `l` of `live` is in a backoff. This is the condition of the index `live_backoff`. */
 export const isInBackoff = `l.in_backoff AND l.state = ${sqlCodes.WAITING} AND l.due_at < ${heldUntil}`;

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { expect, it } from 'vitest';
-import { functionFiles, functionSet, isShared, prefixOf } from './function-sets.js';
-import { migrations } from './migrate.js';
+import { functionFiles, functionSet, isShared, prefixOf } from './function-sets.ts';
+import { migrations } from './migrate.ts';
 
 const statementsIn = (sql: string): string[] => sql.match(/(?<=^ *)CREATE( OR REPLACE)? FUNCTION [\w.]+/gm) ?? [];
 const nameOf = (file: string): string => basename(file, '.sql');

@@ -10,10 +10,10 @@
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { packageRoot } from '../../../../shared/package-root.js';
-import { version } from '../../../../shared/version.js';
-import type { Connection } from './connections/connection.js';
-import { fillCodes } from './sql-codes.js';
+import { packageRoot } from '../../../../shared/package-root.ts';
+import { version } from '../../../../shared/version.ts';
+import type { Connection } from './connections/connection.ts';
+import { fillCodes } from './sql-codes.ts';
 
 /** The statements that create the functions of one release. */
 export interface FunctionSet {

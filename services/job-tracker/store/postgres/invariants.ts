@@ -1,5 +1,5 @@
-import type { Connection } from './connections/connection.js';
-import { sqlCodes } from './sql-codes.js';
+import type { Connection } from './connections/connection.ts';
+import { sqlCodes } from './sql-codes.ts';
 
 /** Conditions that must always be true. Each select returns rows that violate its condition. */
 const invariants: readonly { what: string; broken: string }[] = [

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
-import { migrations } from './migrate.js';
+import { migrations } from './migrate.ts';
 
 /** Released files never change, because a store runs each file only once. */
 const frozen: Record<string, string> = {

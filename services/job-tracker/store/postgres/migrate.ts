@@ -1,10 +1,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { packageRoot } from '../../../../shared/package-root.js';
-import type { Connection } from './connections/connection.js';
-import { functionSet, type FunctionSet, installFunctions } from './function-sets.js';
-import { PgFailure } from './pg-errors.js';
-import { refuseOldTrackersIn } from './registry/old-trackers.js';
+import { packageRoot } from '../../../../shared/package-root.ts';
+import type { Connection } from './connections/connection.ts';
+import { functionSet, type FunctionSet, installFunctions } from './function-sets.ts';
+import { PgFailure } from './pg-errors.ts';
+import { refuseOldTrackersIn } from './registry/old-trackers.ts';
 
 /** One numbered file of the schema. */
 export interface Migration {

@@ -1,19 +1,19 @@
 import { randomUUID } from 'node:crypto';
 import type pg from 'pg';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { RegistryKind } from '../../../../shared/registry/registry.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import { withDeadline } from '../../../../shared/time/deadline.js';
-import type { StoreIdentity } from '../queue-store.js';
-import type { DurabilitySetting } from '../durability-settings.js';
-import { Connection, type ConnectionOptions, serverName } from './connections/connection.js';
-import { acksNotDurable } from './connections/durability.js';
-import { functionSet, type FunctionSet, hasFunctions } from './function-sets.js';
-import { alone, type Migrated, migrate, type Migration, migrations, presentVersions } from './migrate.js';
-import { failureOf, PgFailure } from './pg-errors.js';
-import { acksNotReplicated } from './connections/replication.js';
-import { requireRegistry } from './registry/stored-registry.js';
-import { type RetentionLimits, makeTimePartitions } from './retention/time-partitions.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { RegistryKind } from '../../../../shared/registry/registry.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import { withDeadline } from '../../../../shared/time/deadline.ts';
+import type { StoreIdentity } from '../queue-store.ts';
+import type { DurabilitySetting } from '../durability-settings.ts';
+import { Connection, type ConnectionOptions, serverName } from './connections/connection.ts';
+import { acksNotDurable } from './connections/durability.ts';
+import { functionSet, type FunctionSet, hasFunctions } from './function-sets.ts';
+import { alone, type Migrated, migrate, type Migration, migrations, presentVersions } from './migrate.ts';
+import { failureOf, PgFailure } from './pg-errors.ts';
+import { acksNotReplicated } from './connections/replication.ts';
+import { requireRegistry } from './registry/stored-registry.ts';
+import { type RetentionLimits, makeTimePartitions } from './retention/time-partitions.ts';
 
 /** Requirements of the store to open. */
 export interface Wanted {

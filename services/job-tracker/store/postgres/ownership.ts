@@ -1,8 +1,8 @@
-import type { HeldEpoch, OwnerIdentity, StoredOwner } from '../queue-store.js';
-import { numbersText } from './commit/array-text.js';
-import type { RunStatement } from './connections/ordered-calls.js';
-import type { Mark } from './write-marks.js';
-import { own } from './function-sets.js';
+import type { HeldEpoch, OwnerIdentity, StoredOwner } from '../queue-store.ts';
+import { numbersText } from './commit/array-text.ts';
+import type { RunStatement } from './connections/ordered-calls.ts';
+import type { Mark } from './write-marks.ts';
+import { own } from './function-sets.ts';
 
 /**
  * Raises the epochs of partitions for this owner. functions/ownership/take.sql describes how it ends a commit that blocks it.

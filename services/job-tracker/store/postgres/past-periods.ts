@@ -1,6 +1,6 @@
-import { type PastPeriodsData, pastPeriodsOf } from '../common/past-periods-data.js';
-import type { PastPeriods, PastPeriodsChange } from '../schedule-store.js';
-import type { RunStatement } from './connections/ordered-calls.js';
+import { type PastPeriodsData, pastPeriodsOf } from '../common/past-periods-data.ts';
+import type { PastPeriods, PastPeriodsChange } from '../schedule-store.ts';
+import type { RunStatement } from './connections/ordered-calls.ts';
 
 const select = `SELECT g.name AS "nodeGroup", p.task_id AS "taskId", p.periods, p.last_runs AS "lastRuns"
   FROM lts.past_periods p JOIN lts.node_group g USING (group_id)`;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { serverName } from './connections/connection.js';
-import { failureOf } from './pg-errors.js';
+import { serverName } from './connections/connection.ts';
+import { failureOf } from './pg-errors.ts';
 
 describe('a wrong address of a PostgreSQL', () => {
   it.each([

@@ -1,6 +1,6 @@
-import { LtsError, messageOf } from '../../../../shared/errors/lts-error.js';
-import type { Reason } from '../../../../shared/errors/reasons.js';
-import { InvalidAddress } from '../../../../shared/postgres/address.js';
+import { LtsError, messageOf } from '../../../../shared/errors/lts-error.ts';
+import type { Reason } from '../../../../shared/errors/reasons.ts';
+import { InvalidAddress } from '../../../../shared/postgres/address.ts';
 
 /** Kinds of failures of the server and the network. */
 export type PgFailureKind =

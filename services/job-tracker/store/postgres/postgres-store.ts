@@ -12,14 +12,14 @@
  * Failures: an error of the server ends the statement, and nothing of it is stored. After a lost connection or a passed
  * deadline the outcome is unknown. functions/commit/commit.sql describes the part that runs in the server.
  */
-import type { RegistryKind } from '../../../../shared/registry/registry.js';
-import { journalReads } from './reads/journal-reads.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { type Clock, systemClock } from '../../../../shared/time/clock.js';
-import type { AuditStore } from '../audit-store.js';
-import { CommitFailed } from '../commit-failed.js';
-import { bindAll, methodsOf } from '../common/facets.js';
-import type { ExecutingRow, GroupCounts, ReadyChoice, ReadyKey, ReadyRow } from '../queue-rows.js';
+import type { RegistryKind } from '../../../../shared/registry/registry.ts';
+import { journalReads } from './reads/journal-reads.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { type Clock, systemClock } from '../../../../shared/time/clock.ts';
+import type { AuditStore } from '../audit-store.ts';
+import { CommitFailed } from '../commit-failed.ts';
+import { bindAll, methodsOf } from '../common/facets.ts';
+import type { ExecutingRow, GroupCounts, ReadyChoice, ReadyKey, ReadyRow } from '../queue-rows.ts';
 import type {
   CommitBatch,
   HeldEpoch,
@@ -28,46 +28,46 @@ import type {
   QueueStore,
   StoredOwner,
   StoreIdentity,
-} from '../queue-store.js';
-import type { Continuity } from '../rewinds.js';
-import type { GuardedRun, ScheduleKey, ScheduleRow } from '../schedule-store.js';
-import type { StoreHealth } from '../store-health.js';
-import type { Outcome } from '../transitions.js';
-import type { DurabilitySetting } from '../durability-settings.js';
-import type { StatisticsStore } from '../statistics-store.js';
-import type { StatusStore } from '../status-store.js';
-import type { UserStore } from '../user-store.js';
-import { PostgresCatalog } from './catalog.js';
-import { PostgresUsers } from './users.js';
-import { appendAudit, forgetAudit, listAudit, listRevocations, revoke } from './audit.js';
-import { Clashes, commit, commitText } from './commit/commit.js';
-import { type Connection, serverName } from './connections/connection.js';
-import { keepTimelines, timelinesOf } from './connections/timelines.js';
-import { FeedbackReads } from './reads/feedback-reads.js';
-import { ServerHealth } from './connections/health.js';
-import { InstanceReads } from './reads/instance-reads.js';
-import { findKeys, listKeyHolds, listKeys } from './reads/key-reads.js';
-import { Lanes } from './connections/lanes.js';
-import type { FunctionSet } from './function-sets.js';
-import type { Migration } from './migrate.js';
-import { BlockIndexer } from './search/index-blocks.js';
-import { appendLogs, keepLastRuns, resendFeedback, settleFeedback } from './background-writes.js';
-import { changePastPeriods, findPastPeriods, listPastPeriods } from './past-periods.js';
-import { findLiveTasks } from './reads/live-tasks.js';
-import { findRequests } from './requests.js';
-import { onConnection, openStore } from './open.js';
-import { type CallKind, OrderedCalls, type RunStatement } from './connections/ordered-calls.js';
-import { load, nextDue, readExecuting, readReady, recount, seekReady } from './reads/owner-reads.js';
-import { fenced, owners, release, take } from './ownership.js';
-import { PartitionMaker } from './retention/partition-maker.js';
-import { ProcessLease, type ProcessLeaseOptions } from './process-lease.js';
-import { Purge } from './retention/purge.js';
-import { QueueReads } from './reads/queue-reads.js';
-import { IndexRebuilds } from './retention/rebuild-indexes.js';
-import { Shrinking, sizeOf } from './retention/shrink.js';
-import { dayMs, type RetentionLimits } from './retention/time-partitions.js';
-import { PostgresStatistics } from './statistics.js';
-import { WriteMarks } from './write-marks.js';
+} from '../queue-store.ts';
+import type { Continuity } from '../rewinds.ts';
+import type { GuardedRun, ScheduleKey, ScheduleRow } from '../schedule-store.ts';
+import type { StoreHealth } from '../store-health.ts';
+import type { Outcome } from '../transitions.ts';
+import type { DurabilitySetting } from '../durability-settings.ts';
+import type { StatisticsStore } from '../statistics-store.ts';
+import type { StatusStore } from '../status-store.ts';
+import type { UserStore } from '../user-store.ts';
+import { PostgresCatalog } from './catalog.ts';
+import { PostgresUsers } from './users.ts';
+import { appendAudit, forgetAudit, listAudit, listRevocations, revoke } from './audit.ts';
+import { Clashes, commit, commitText } from './commit/commit.ts';
+import { type Connection, serverName } from './connections/connection.ts';
+import { keepTimelines, timelinesOf } from './connections/timelines.ts';
+import { FeedbackReads } from './reads/feedback-reads.ts';
+import { ServerHealth } from './connections/health.ts';
+import { InstanceReads } from './reads/instance-reads.ts';
+import { findKeys, listKeyHolds, listKeys } from './reads/key-reads.ts';
+import { Lanes } from './connections/lanes.ts';
+import type { FunctionSet } from './function-sets.ts';
+import type { Migration } from './migrate.ts';
+import { BlockIndexer } from './search/index-blocks.ts';
+import { appendLogs, keepLastRuns, resendFeedback, settleFeedback } from './background-writes.ts';
+import { changePastPeriods, findPastPeriods, listPastPeriods } from './past-periods.ts';
+import { findLiveTasks } from './reads/live-tasks.ts';
+import { findRequests } from './requests.ts';
+import { onConnection, openStore } from './open.ts';
+import { type CallKind, OrderedCalls, type RunStatement } from './connections/ordered-calls.ts';
+import { load, nextDue, readExecuting, readReady, recount, seekReady } from './reads/owner-reads.ts';
+import { fenced, owners, release, take } from './ownership.ts';
+import { PartitionMaker } from './retention/partition-maker.ts';
+import { ProcessLease, type ProcessLeaseOptions } from './process-lease.ts';
+import { Purge } from './retention/purge.ts';
+import { QueueReads } from './reads/queue-reads.ts';
+import { IndexRebuilds } from './retention/rebuild-indexes.ts';
+import { Shrinking, sizeOf } from './retention/shrink.ts';
+import { dayMs, type RetentionLimits } from './retention/time-partitions.ts';
+import { PostgresStatistics } from './statistics.ts';
+import { WriteMarks } from './write-marks.ts';
 import {
   findPastSchedule,
   findSchedule,
@@ -78,10 +78,10 @@ import {
   readUnguardedRuns,
   readSchedule,
   readSchedules,
-} from './reads/schedule-reads.js';
-import { countBackoffs, dismiss } from './failures.js';
-import { erase, findOwed, listDuplicates } from './retention/erase.js';
-import { withStoredTaskIds } from '../stored-task-ids.js';
+} from './reads/schedule-reads.ts';
+import { countBackoffs, dismiss } from './failures.ts';
+import { erase, findOwed, listDuplicates } from './retention/erase.ts';
+import { withStoredTaskIds } from '../stored-task-ids.ts';
 
 export interface PostgresStoreOptions {
   /** Address of the server, postgres://user:password@host:port/database?sslmode=…. */

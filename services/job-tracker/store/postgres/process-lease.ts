@@ -11,11 +11,11 @@
  */
 import { randomUUID } from 'node:crypto';
 import type pg from 'pg';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { Clock, Timer } from '../../../../shared/time/clock.js';
-import { withDeadline } from '../../../../shared/time/deadline.js';
-import { Connection, type ConnectionOptions, requireWritable, serverName } from './connections/connection.js';
-import { failureOf, PgFailure } from './pg-errors.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { Clock, Timer } from '../../../../shared/time/clock.ts';
+import { withDeadline } from '../../../../shared/time/deadline.ts';
+import { Connection, type ConnectionOptions, requireWritable, serverName } from './connections/connection.ts';
+import { failureOf, PgFailure } from './pg-errors.ts';
 
 /** "ltse" as a number. */
 const lockKey = 0x6c747365;

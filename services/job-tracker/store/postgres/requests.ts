@@ -1,10 +1,10 @@
 /** The record of request ids; see request-store.ts. */
 import { createHash } from 'node:crypto';
-import { firstAnswers, type RequestRow, requestsPerStep } from '../request-store.js';
-import type { Transition } from '../transitions.js';
-import type { Row } from './commit/row-bytes.js';
-import type { otherRow } from './commit/rows.js';
-import type { RunStatement } from './connections/ordered-calls.js';
+import { firstAnswers, type RequestRow, requestsPerStep } from '../request-store.ts';
+import type { Transition } from '../transitions.ts';
+import type { Row } from './commit/row-bytes.ts';
+import type { otherRow } from './commit/rows.ts';
+import type { RunStatement } from './connections/ordered-calls.ts';
 
 /** Returns the row of a commit that records the request ids of its transitions, or undefined if they have none. */
 export function requestsRow(transitions: readonly Transition[]): Row<typeof otherRow> | undefined {

@@ -1,13 +1,13 @@
-import { isPausedSql, pauseAllSql } from '../group-limits.js';
-import { heldUntil } from '../schedule-store.js';
-import { afterRewind, authorityEntry, epochSteps, rewindEntry } from '../rewinds.js';
-import type { AdoptedStore, AdoptOptions } from '../store-tools.js';
-import { PostgresCatalog } from './catalog.js';
-import type { RunStatement } from './connections/ordered-calls.js';
-import { adoptText } from './connections/promotion-note.js';
-import { sqlCodes } from './sql-codes.js';
-import { acceptRewind } from './write-marks.js';
-import { adoptionBody } from '../catalog/adoption.js';
+import { isPausedSql, pauseAllSql } from '../group-limits.ts';
+import { heldUntil } from '../schedule-store.ts';
+import { afterRewind, authorityEntry, epochSteps, rewindEntry } from '../rewinds.ts';
+import type { AdoptedStore, AdoptOptions } from '../store-tools.ts';
+import { PostgresCatalog } from './catalog.ts';
+import type { RunStatement } from './connections/ordered-calls.ts';
+import { adoptText } from './connections/promotion-note.ts';
+import { sqlCodes } from './sql-codes.ts';
+import { acceptRewind } from './write-marks.ts';
+import { adoptionBody } from '../catalog/adoption.ts';
 
 const { WAITING, READY, EXECUTING } = sqlCodes;
 

@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { packageRoot } from '../../../../shared/package-root.js';
-import { fillCodes } from './sql-codes.js';
+import { packageRoot } from '../../../../shared/package-root.ts';
+import { fillCodes } from './sql-codes.ts';
 
 it('fills in the numbers of the contract, and leaves the dollar signs of SQL', () => {
   expect(fillCodes("$$ $1 = ANY ('{${SUCCEEDED},${FAILED}}') $$", 'a.sql')).toBe("$$ $1 = ANY ('{5,6}') $$");

@@ -1,7 +1,7 @@
-import { endCauseCode, ignoredCode, leftCodes, outcomeCodes, stateCodes } from '../common/codes.js';
-import { evenBurstMs } from '../group-limits.js';
-import { parkedUntil } from '../run-state-store.js';
-import { pastPeriodsMs } from '../schedule-store.js';
+import { endCauseCode, ignoredCode, leftCodes, outcomeCodes, stateCodes } from '../common/codes.ts';
+import { evenBurstMs } from '../group-limits.ts';
+import { parkedUntil } from '../run-state-store.ts';
+import { pastPeriodsMs } from '../schedule-store.ts';
 
 /** Names for the numbers in SQL. The files of functions/ write them as `${NAME}`. Stores hold these values. */
 export const sqlCodes = {

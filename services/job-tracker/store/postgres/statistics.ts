@@ -1,4 +1,4 @@
-import type { GroupChoice } from '../group-choice.js';
+import type { GroupChoice } from '../group-choice.ts';
 import {
   type CountedRuns,
   type CountsFilter,
@@ -9,9 +9,9 @@ import {
   type Bucket,
   typeKey,
   typeOfKey,
-} from '../statistics-store.js';
-import type { RunStatement } from './connections/ordered-calls.js';
-import { own } from './function-sets.js';
+} from '../statistics-store.ts';
+import type { RunStatement } from './connections/ordered-calls.ts';
+import { own } from './function-sets.ts';
 
 const writeText = `WITH given AS (
     SELECT * FROM unnest($2::text[], $3::text[], $4::int[], $5::bigint[], $6::text[]) AS g(node_group, type, stretch, at, counts)),

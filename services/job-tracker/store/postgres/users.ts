@@ -1,5 +1,5 @@
-import type { SessionLimits, SessionRow, UsedSession, UserRow, UserStore } from '../user-store.js';
-import type { RunStatement } from './connections/ordered-calls.js';
+import type { SessionLimits, SessionRow, UsedSession, UserRow, UserStore } from '../user-store.ts';
+import type { RunStatement } from './connections/ordered-calls.ts';
 
 type Row<T> = T & Record<string, unknown>;
 type Listed = SessionRow & { isOver: boolean };

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
-import type { CatalogRow } from '../catalog/catalog-store.js';
-import type { Discontinuity } from '../rewinds.js';
-import type { RunStatement } from './connections/ordered-calls.js';
+import type { CatalogRow } from '../catalog/catalog-store.ts';
+import type { Discontinuity } from '../rewinds.ts';
+import type { RunStatement } from './connections/ordered-calls.ts';
 
 type ProbeRow = Omit<Discontinuity, 'ownWrite'> & { hasMark: boolean };
 

@@ -1,9 +1,9 @@
 import type { Database } from 'better-sqlite3';
-import type { Revocation } from '../../../../shared/access/tokens/revocations.js';
-import { type AuditFilter, maxAuditScan, type AuditRow, auditStep } from '../audit-store.js';
-import { hasChosen, patternsOf } from './reads/chosen-groups.js';
-import type { BackgroundWork } from './background-writes.js';
-import type { Writer } from './threads/writer.js';
+import type { Revocation } from '../../../../shared/access/tokens/revocations.ts';
+import { type AuditFilter, maxAuditScan, type AuditRow, auditStep } from '../audit-store.ts';
+import { hasChosen, patternsOf } from './reads/chosen-groups.ts';
+import type { BackgroundWork } from './background-writes.ts';
+import type { Writer } from './threads/writer.ts';
 
 const columns = `at, jobs, caller, via, address, method, node_group AS nodeGroup, target, old_value AS oldValue, new_value AS newValue,
   reason, message`;

@@ -1,9 +1,9 @@
 import type { Database } from 'better-sqlite3';
-import { gapText } from '../../../../shared/log/run-log-limit.js';
-import { droppingLines, type FeedbackSettlement, type LogRow } from '../log-and-feedback-rows.js';
-import { levelCodes } from '../common/codes.js';
-import type { Writer } from './threads/writer.js';
-import { policyOf } from '../common/policy-text.js';
+import { gapText } from '../../../../shared/log/run-log-limit.ts';
+import { droppingLines, type FeedbackSettlement, type LogRow } from '../log-and-feedback-rows.ts';
+import { levelCodes } from '../common/codes.ts';
+import type { Writer } from './threads/writer.ts';
+import { policyOf } from '../common/policy-text.ts';
 
 /**
  * Maximum number of rows in one transaction of the background queue. Small, because a commit may have to wait for it.

@@ -1,6 +1,6 @@
 import type { Database } from 'better-sqlite3';
-import type { CatalogRow } from '../catalog/catalog-store.js';
-import type { HeldEpoch } from '../queue-store.js';
+import type { CatalogRow } from '../catalog/catalog-store.ts';
+import type { HeldEpoch } from '../queue-store.ts';
 
 const columns = 'kind, name, revision, body, changed_at AS changedAt';
 

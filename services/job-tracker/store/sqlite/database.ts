@@ -2,15 +2,15 @@ import Database from 'better-sqlite3';
 import { randomUUID } from 'node:crypto';
 import { existsSync, statfsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { recogniseFullDisk } from '../../../../shared/disk/why-full.js';
-import { systemClock } from '../../../../shared/time/clock.js';
-import type { StoreIdentity } from '../queue-store.js';
-import { busyMs, type LockWait } from './lock-wait.js';
-import { migrate } from './migrate.js';
-import { recordUnadopted } from './restore.js';
-import { describeFailure, kindOf, reasonOfDriver } from './sqlite-errors.js';
-import { StoreFailure } from './store-failure.js';
-import { makeDatabasePrivate, makePrivateFolder } from '../../../../shared/disk/private-files.js';
+import { recogniseFullDisk } from '../../../../shared/disk/why-full.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
+import type { StoreIdentity } from '../queue-store.ts';
+import { busyMs, type LockWait } from './lock-wait.ts';
+import { migrate } from './migrate.ts';
+import { recordUnadopted } from './restore.ts';
+import { describeFailure, kindOf, reasonOfDriver } from './sqlite-errors.ts';
+import { StoreFailure } from './store-failure.ts';
+import { makeDatabasePrivate, makePrivateFolder } from '../../../../shared/disk/private-files.ts';
 
 /** Marks a file as a store of LTS ("LTSQ"). */
 const applicationId = 0x4c545351;

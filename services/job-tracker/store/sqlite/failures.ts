@@ -1,10 +1,10 @@
 /** Dismissals of failures, and the count of backoffs. */
 import type { Database } from 'better-sqlite3';
-import type { BackoffCount } from '../common/backoff.js';
-import type { Dismissal } from '../status-store.js';
-import type { BackgroundWork } from './background-writes.js';
-import { statement } from './statement.js';
-import type { Writer } from './threads/writer.js';
+import type { BackoffCount } from '../common/backoff.ts';
+import type { Dismissal } from '../status-store.ts';
+import type { BackgroundWork } from './background-writes.ts';
+import { statement } from './statement.ts';
+import type { Writer } from './threads/writer.ts';
 
 const dismissSql = `UPDATE ended SET dismissal = ? WHERE dismissal IS NULL
   AND seq IN (SELECT i.seq FROM json_each(?) v CROSS JOIN instance i ON i.id = unhex(v.value, '-'))`;

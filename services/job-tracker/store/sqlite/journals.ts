@@ -1,16 +1,16 @@
 /** The statements for chunks and messages. */
 import type { Database } from 'better-sqlite3';
-import { maxUnreadMessages } from '../../../../shared/job/run-state.js';
-import type { JournalChunk } from '../../../../shared/workflow/journal-chunks.js';
+import { maxUnreadMessages } from '../../../../shared/job/run-state.ts';
+import type { JournalChunk } from '../../../../shared/workflow/journal-chunks.ts';
 import {
   chunksPerPage,
   type JournalChange,
   type MessageCounts,
   type MessageRow,
   type SendMessage,
-} from '../journal-store.js';
-import { page } from '../page.js';
-import { statement } from './statement.js';
+} from '../journal-store.ts';
+import { page } from '../page.ts';
+import { statement } from './statement.ts';
 
 const ofRun = `seq = (SELECT seq FROM instance WHERE id = unhex(?, '-'))`;
 

@@ -1,8 +1,8 @@
 import type { Database } from 'better-sqlite3';
 import { readFileSync, statSync } from 'node:fs';
-import { systemClock } from '../../../../shared/time/clock.js';
-import { kindOf } from './sqlite-errors.js';
-import { StoreFailure } from './store-failure.js';
+import { systemClock } from '../../../../shared/time/clock.ts';
+import { kindOf } from './sqlite-errors.ts';
+import { StoreFailure } from './store-failure.ts';
 
 /** Offset of the byte in the -shm file that a writer locks (WAL index format). */
 const writeLockByte = 120;

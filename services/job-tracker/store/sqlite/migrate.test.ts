@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { packageRoot } from '../../../../shared/package-root.js';
+import { packageRoot } from '../../../../shared/package-root.ts';
 
 const folder = join(packageRoot, 'services/job-tracker/store/sqlite/migrations');
 

@@ -1,8 +1,8 @@
 import type { Database } from 'better-sqlite3';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { packageRoot } from '../../../../shared/package-root.js';
-import { StoreFailure } from './store-failure.js';
+import { packageRoot } from '../../../../shared/package-root.ts';
+import { StoreFailure } from './store-failure.ts';
 
 const folder = join(packageRoot, 'services/job-tracker/store/sqlite/migrations');
 

@@ -1,6 +1,6 @@
 import type { Database } from 'better-sqlite3';
-import { type PastPeriodsData, pastPeriodsOf } from '../common/past-periods-data.js';
-import type { PastPeriods, PastPeriodsChange } from '../schedule-store.js';
+import { type PastPeriodsData, pastPeriodsOf } from '../common/past-periods-data.ts';
+import type { PastPeriods, PastPeriodsChange } from '../schedule-store.ts';
 
 const select = `SELECT g.name AS nodeGroup, p.task_id AS taskId, p.periods, p.last_runs AS lastRuns
   FROM past_periods p JOIN node_group g USING (group_id)`;

@@ -1,6 +1,6 @@
 /** An SQLite store names its registry in a file beside it, which can be read and written while another tracker commits. */
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
-import type { RegistryKind } from '../../../../shared/registry/registry.js';
+import type { RegistryKind } from '../../../../shared/registry/registry.ts';
 
 const fileOf = (store: string): string => `${store}-registry`;
 

@@ -1,9 +1,9 @@
 /** The record of request ids; see request-store.ts. */
 import type { Database } from 'better-sqlite3';
-import { idFromBytes } from '../../../../shared/ids.js';
-import { firstAnswers, type RequestRow, requestsPerStep } from '../request-store.js';
-import type { Transition } from '../transitions.js';
-import { statement } from './statement.js';
+import { idFromBytes } from '../../../../shared/ids.ts';
+import { firstAnswers, type RequestRow, requestsPerStep } from '../request-store.ts';
+import type { Transition } from '../transitions.ts';
+import { statement } from './statement.ts';
 
 /** Records the request id of an applied transition, if that has stored its job. Throws if the key is in use. */
 export function addRequest(db: Database, t: Transition): void {

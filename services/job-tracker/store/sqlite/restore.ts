@@ -1,6 +1,6 @@
 import type { Database } from 'better-sqlite3';
-import { isPausedSql, pauseAllSql } from '../group-limits.js';
-import { heldUntil } from '../schedule-store.js';
+import { isPausedSql, pauseAllSql } from '../group-limits.ts';
+import { heldUntil } from '../schedule-store.ts';
 import {
   acknowledged,
   afterRewind,
@@ -9,10 +9,10 @@ import {
   rewindEntry,
   type RewindEvent,
   rewindRecordOf,
-} from '../rewinds.js';
-import type { AdoptedStore, AdoptOptions } from '../store-tools.js';
-import { catalogReads, catalogWrites } from './catalog.js';
-import { adoptionBody, adoptionEntry } from '../catalog/adoption.js';
+} from '../rewinds.ts';
+import type { AdoptedStore, AdoptOptions } from '../store-tools.ts';
+import { catalogReads, catalogWrites } from './catalog.ts';
+import { adoptionBody, adoptionEntry } from '../catalog/adoption.ts';
 
 /** Commits store no time of their own, so this finds the newest time that any has written. */
 const factsSql = `SELECT (SELECT max(epoch) FROM ownership) AS epoch,

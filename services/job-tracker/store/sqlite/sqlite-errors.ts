@@ -1,5 +1,5 @@
-import { messageOf } from '../../../../shared/errors/lts-error.js';
-import type { Reason } from '../../../../shared/errors/reasons.js';
+import { messageOf } from '../../../../shared/errors/lts-error.ts';
+import type { Reason } from '../../../../shared/errors/reasons.ts';
 
 /** Kind of a driver's error. */
 export type FailureKind = 'busy' | 'full' | 'io' | 'data' | 'damaged' | 'foreign' | 'other';

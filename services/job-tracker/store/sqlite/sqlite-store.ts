@@ -17,31 +17,31 @@
  */
 import { statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import { type Clock, systemClock } from '../../../../shared/time/clock.js';
-import type { AuditStore } from '../audit-store.js';
-import type { CatalogStore } from '../catalog/catalog-store.js';
-import { CommitFailed } from '../commit-failed.js';
-import type { ReadyChoice, ReadyKey, ReadyRow } from '../queue-rows.js';
-import type { CommitBatch, LoadedPartition, QueueStore, StoreIdentity } from '../queue-store.js';
-import type { PastSchedule, ScheduleKey, ScheduleRow } from '../schedule-store.js';
-import type { StoreHealth } from '../store-health.js';
-import type { Outcome } from '../transitions.js';
-import type { StatisticsStore } from '../statistics-store.js';
-import type { InstanceRow, InstanceTarget, StatusStore } from '../status-store.js';
-import type { UserStore } from '../user-store.js';
-import { transferList } from '../../../../shared/transfer.js';
-import { forward, pick } from '../common/facets.js';
-import { searchPast } from '../common/search-past.js';
-import { packBatch } from './threads/batch-codec.js';
-import { unpackOutcomes } from './threads/outcome-codec.js';
-import type { StoreFault } from './faults.js';
-import { jobsOf, type PackedRows } from './threads/packed-jobs.js';
-import type { ReaderCalls } from './threads/reader-thread.js';
-import { type StartThread, StoreThread, ThreadFailure, type ThreadStart } from './threads/store-thread.js';
-import type { WriterCalls } from './threads/writer-thread.js';
-import type { WriterNotice, WriterOptions } from './threads/writer.js';
-import { withStoredTaskIds } from '../stored-task-ids.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { type Clock, systemClock } from '../../../../shared/time/clock.ts';
+import type { AuditStore } from '../audit-store.ts';
+import type { CatalogStore } from '../catalog/catalog-store.ts';
+import { CommitFailed } from '../commit-failed.ts';
+import type { ReadyChoice, ReadyKey, ReadyRow } from '../queue-rows.ts';
+import type { CommitBatch, LoadedPartition, QueueStore, StoreIdentity } from '../queue-store.ts';
+import type { PastSchedule, ScheduleKey, ScheduleRow } from '../schedule-store.ts';
+import type { StoreHealth } from '../store-health.ts';
+import type { Outcome } from '../transitions.ts';
+import type { StatisticsStore } from '../statistics-store.ts';
+import type { InstanceRow, InstanceTarget, StatusStore } from '../status-store.ts';
+import type { UserStore } from '../user-store.ts';
+import { transferList } from '../../../../shared/transfer.ts';
+import { forward, pick } from '../common/facets.ts';
+import { searchPast } from '../common/search-past.ts';
+import { packBatch } from './threads/batch-codec.ts';
+import { unpackOutcomes } from './threads/outcome-codec.ts';
+import type { StoreFault } from './faults.ts';
+import { jobsOf, type PackedRows } from './threads/packed-jobs.ts';
+import type { ReaderCalls } from './threads/reader-thread.ts';
+import { type StartThread, StoreThread, ThreadFailure, type ThreadStart } from './threads/store-thread.ts';
+import type { WriterCalls } from './threads/writer-thread.ts';
+import type { WriterNotice, WriterOptions } from './threads/writer.ts';
+import { withStoredTaskIds } from '../stored-task-ids.ts';
 
 export interface SqliteStoreOptions {
   /** Path of the database file on a local disk. A missing file is created. */

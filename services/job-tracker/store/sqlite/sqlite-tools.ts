@@ -1,22 +1,22 @@
 import type Database from 'better-sqlite3';
 import { closeSync, existsSync, fsyncSync, openSync, renameSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { recogniseFullDisk } from '../../../../shared/disk/why-full.js';
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { Member, RegistryKind } from '../../../../shared/registry/registry.js';
-import { startThread } from '../../../../shared/start-thread.js';
-import { refuseHolders } from '../named-registry.js';
-import type { StoreIdentity } from '../queue-store.js';
-import type { Loss } from '../rewinds.js';
-import type { AdoptedStore, AdoptOptions, StoreReport, StoreTools } from '../store-tools.js';
-import { openForReading, openForWriting, type Wanted } from './database.js';
-import { LockWait } from './lock-wait.js';
-import { latestVersion, schemaVersion } from './migrate.js';
-import { readRegistryFile, writeRegistryFile } from './registry-file.js';
-import { acknowledgeLosses, recordRestore } from './restore.js';
-import { describeFailure, reasonOfDriver } from './sqlite-errors.js';
-import { refuseOldHolder, storedSchema } from './stored-schema.js';
-import { makePrivateFile } from '../../../../shared/disk/private-files.js';
+import { recogniseFullDisk } from '../../../../shared/disk/why-full.ts';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { Member, RegistryKind } from '../../../../shared/registry/registry.ts';
+import { startThread } from '../../../../shared/start-thread.ts';
+import { refuseHolders } from '../named-registry.ts';
+import type { StoreIdentity } from '../queue-store.ts';
+import type { Loss } from '../rewinds.ts';
+import type { AdoptedStore, AdoptOptions, StoreReport, StoreTools } from '../store-tools.ts';
+import { openForReading, openForWriting, type Wanted } from './database.ts';
+import { LockWait } from './lock-wait.ts';
+import { latestVersion, schemaVersion } from './migrate.ts';
+import { readRegistryFile, writeRegistryFile } from './registry-file.ts';
+import { acknowledgeLosses, recordRestore } from './restore.ts';
+import { describeFailure, reasonOfDriver } from './sqlite-errors.ts';
+import { refuseOldHolder, storedSchema } from './stored-schema.ts';
+import { makePrivateFile } from '../../../../shared/disk/private-files.ts';
 
 /** Maximum number of problems that are listed. */
 const maxProblems = 20;

@@ -1,5 +1,5 @@
 import type { Database } from 'better-sqlite3';
-import type { GroupChoice } from '../group-choice.js';
+import type { GroupChoice } from '../group-choice.ts';
 import {
   type CountedRuns,
   type CountsFilter,
@@ -9,10 +9,10 @@ import {
   type Bucket,
   typeKey,
   typeOfKey,
-} from '../statistics-store.js';
-import { hasChosen, patternsOf } from './reads/chosen-groups.js';
-import type { BackgroundWork } from './background-writes.js';
-import type { Writer } from './threads/writer.js';
+} from '../statistics-store.ts';
+import { hasChosen, patternsOf } from './reads/chosen-groups.ts';
+import type { BackgroundWork } from './background-writes.ts';
+import type { Writer } from './threads/writer.ts';
 
 export function* writeCounts(writer: Writer, process: number, rows: readonly CountedRuns[]): BackgroundWork<void> {
   for (let from = 0; from < rows.length; from += statisticsStep) {

@@ -1,5 +1,5 @@
-import { LtsError } from '../../../../shared/errors/lts-error.js';
-import type { Reason } from '../../../../shared/errors/reasons.js';
+import { LtsError } from '../../../../shared/errors/lts-error.ts';
+import type { Reason } from '../../../../shared/errors/reasons.ts';
 
 /** A failure inside a store thread. The caller gets it as a FailureMessage. */
 export class StoreFailure extends LtsError {

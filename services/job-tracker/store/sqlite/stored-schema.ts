@@ -1,10 +1,10 @@
 /** Reads the version of a store's schema without migrating it. */
 import { dirname } from 'node:path';
-import { isHeld } from '../../../../shared/failstore/owner-lock.js';
-import { oldTrackersError, oldestTracker } from '../oldest-tracker.js';
-import { holderOf } from '../store-folder.js';
-import { openForReading } from './database.js';
-import { latestVersion, schemaVersion } from './migrate.js';
+import { isHeld } from '../../../../shared/failstore/owner-lock.ts';
+import { oldTrackersError, oldestTracker } from '../oldest-tracker.ts';
+import { holderOf } from '../store-folder.ts';
+import { openForReading } from './database.ts';
+import { latestVersion, schemaVersion } from './migrate.ts';
 
 export function storedSchema(file: string): number {
   const db = openForReading(file);

@@ -1,5 +1,5 @@
 import type { Database } from 'better-sqlite3';
-import type { SessionLimits, SessionRow, UsedSession, UserRow, UserStore } from '../user-store.js';
+import type { SessionLimits, SessionRow, UsedSession, UserRow, UserStore } from '../user-store.ts';
 
 type Listed = SessionRow & { isOver: boolean };
 

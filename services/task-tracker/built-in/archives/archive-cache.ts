@@ -1,15 +1,15 @@
 import { EventEmitter, once } from 'node:events';
 import { join } from 'node:path';
-import type { Routes } from '../../../../shared/calls/routes.js';
-import { formatAmount } from '../../../../shared/job/resources.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import { Semaphore } from '../../../../shared/semaphore.js';
-import { DoNotRetry } from '../../run/outcome.js';
-import type { RunnerContext } from '../../run/runner.js';
-import { RunFailed } from '../run-failed.js';
-import { isOwn, newCacheFolder, removeFolder } from './cache-folder.js';
-import { download, type Source } from './download.js';
-import { inspect, removeUnpacked, unpack } from './unpack.js';
+import type { Routes } from '../../../../shared/calls/routes.ts';
+import { formatAmount } from '../../../../shared/job/resources.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import { Semaphore } from '../../../../shared/semaphore.ts';
+import { DoNotRetry } from '../../run/outcome.ts';
+import type { RunnerContext } from '../../run/runner.ts';
+import { RunFailed } from '../run-failed.ts';
+import { isOwn, newCacheFolder, removeFolder } from './cache-folder.ts';
+import { download, type Source } from './download.ts';
+import { inspect, removeUnpacked, unpack } from './unpack.ts';
 
 interface CachedArchive {
   /** Holds the verified file `archive`. */

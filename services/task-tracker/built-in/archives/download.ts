@@ -1,15 +1,15 @@
 import { createHash } from 'node:crypto';
-import type { Script__Output } from '../../../../shared/grpc/generated/lts/v1/Script.js';
-import { referencesIn } from '../../../../shared/secrets/references.js';
-import { requireSendable } from '../sendable-headers.js';
-import type { AttemptSecrets } from '../attempt-secrets.js';
+import type { Script__Output } from '../../../../shared/grpc/generated/lts/v1/Script.ts';
+import { referencesIn } from '../../../../shared/secrets/references.ts';
+import { requireSendable } from '../sendable-headers.ts';
+import type { AttemptSecrets } from '../attempt-secrets.ts';
 import { writeFile } from 'node:fs/promises';
-import { connectTo, redirectStatuses, sendRequest } from '../../../../shared/calls/http-request.js';
-import type { Route, Routes } from '../../../../shared/calls/routes.js';
-import type { Clock } from '../../../../shared/time/clock.js';
-import { DoNotRetry } from '../../run/outcome.js';
-import { withTimeLimit } from '../call-time.js';
-import { RunFailed } from '../run-failed.js';
+import { connectTo, redirectStatuses, sendRequest } from '../../../../shared/calls/http-request.ts';
+import type { Route, Routes } from '../../../../shared/calls/routes.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
+import { DoNotRetry } from '../../run/outcome.ts';
+import { withTimeLimit } from '../call-time.ts';
+import { RunFailed } from '../run-failed.ts';
 
 /** The request for an archive, with its secrets filled in. */
 export interface Source {

@@ -2,8 +2,8 @@ import { createReadStream } from 'node:fs';
 import { chmod, lstat, mkdir, readdir, realpath, rm, symlink } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join, normalize, sep } from 'node:path';
 import type { ReadEntry, TarError } from 'tar';
-import { messageOf } from '../../../../shared/errors/lts-error.js';
-import { DoNotRetry } from '../../run/outcome.js';
+import { messageOf } from '../../../../shared/errors/lts-error.ts';
+import { DoNotRetry } from '../../run/outcome.ts';
 
 /** Space that a file or folder takes besides its content. */
 const entryBytes = 4_096;

@@ -1,9 +1,9 @@
 import { ACL, CreateMode, type Failure, type ZooKeeperClient, type ZooKeeperStat } from 'node-zookeeper-client';
-import type { Clock, Timer } from '../../../time/clock.js';
-import { LibraryLink, type SessionKey } from './library-link.js';
-import type { Server } from './servers.js';
-import { PathWatchers } from './path-watchers.js';
-import { fromServerCode, ZkError } from './zk-error.js';
+import type { Clock, Timer } from '../../../time/clock.ts';
+import { LibraryLink, type SessionKey } from './library-link.ts';
+import type { Server } from './servers.ts';
+import { PathWatchers } from './path-watchers.ts';
+import { fromServerCode, ZkError } from './zk-error.ts';
 
 /** The metadata of a node. */
 export interface Stat {

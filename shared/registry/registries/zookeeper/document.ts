@@ -1,11 +1,11 @@
-import { LtsError } from '../../../errors/lts-error.js';
-import { checkDocumentSize, checkExpected, maxDocumentBytes } from '../../limits.js';
-import type { DocumentValue, RegistryDocument, Subscription } from '../../registry.js';
-import type { Connection } from './connection.js';
-import { ensurePath, parentOf } from './layout.js';
-import type { Resource, ResourceContext } from './resource.js';
-import { ReconcileLoop } from './reconcile-loop.js';
-import { codeOf, toRegistryError } from './zk-error.js';
+import { LtsError } from '../../../errors/lts-error.ts';
+import { checkDocumentSize, checkExpected, maxDocumentBytes } from '../../limits.ts';
+import type { DocumentValue, RegistryDocument, Subscription } from '../../registry.ts';
+import type { Connection } from './connection.ts';
+import { ensurePath, parentOf } from './layout.ts';
+import type { Resource, ResourceContext } from './resource.ts';
+import { ReconcileLoop } from './reconcile-loop.ts';
+import { codeOf, toRegistryError } from './zk-error.ts';
 
 /** A document in its own persistent node. Its version is the node's, which is 1 from the beginning. */
 export class ZooKeeperDocument implements RegistryDocument {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { queueOf } from './election-queue.js';
+import { queueOf } from './election-queue.ts';
 
 const uuid = (digit: string): string => `${digit.repeat(8)}-0000-4000-8000-000000000000`;
 

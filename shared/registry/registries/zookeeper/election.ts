@@ -27,15 +27,15 @@
  * checked where they are stored: the epoch in the store, the version of a document.
  */
 import { randomUUID } from 'node:crypto';
-import { Listeners } from '../../listeners.js';
-import { isCandidate } from '../../limits.js';
-import type { Election, ElectionNode, Subscription } from '../../registry.js';
-import type { Connection } from './connection.js';
-import { type QueueNode, queueOf } from './election-queue.js';
-import { withFolder } from './layout.js';
-import type { Resource, ResourceContext } from './resource.js';
-import { ReconcileLoop } from './reconcile-loop.js';
-import { codeOf, toRegistryError } from './zk-error.js';
+import { Listeners } from '../../listeners.ts';
+import { isCandidate } from '../../limits.ts';
+import type { Election, ElectionNode, Subscription } from '../../registry.ts';
+import type { Connection } from './connection.ts';
+import { type QueueNode, queueOf } from './election-queue.ts';
+import { withFolder } from './layout.ts';
+import type { Resource, ResourceContext } from './resource.ts';
+import { ReconcileLoop } from './reconcile-loop.ts';
+import { codeOf, toRegistryError } from './zk-error.ts';
 
 /** Maximum listed positions of a queue. */
 const maxListedCandidates = 1_000;

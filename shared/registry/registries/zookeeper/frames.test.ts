@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { FrameReader, maxFrameBytes } from './frames.js';
+import { FrameReader, maxFrameBytes } from './frames.ts';
 
 function frame(...bytes: number[]): Buffer {
   return Buffer.from([0, 0, 0, bytes.length, ...bytes]);

@@ -1,7 +1,7 @@
-import { checkDocumentPath, checkName } from '../../limits.js';
-import type { Member, MemberKind } from '../../registry.js';
-import type { Connection } from './connection.js';
-import { codeOf } from './zk-error.js';
+import { checkDocumentPath, checkName } from '../../limits.ts';
+import type { Member, MemberKind } from '../../registry.ts';
+import type { Connection } from './connection.ts';
+import { codeOf } from './zk-error.ts';
 
 /** The ZooKeeper paths of one cluster. */
 export interface Layout {

@@ -5,10 +5,10 @@ import {
   type Response,
   type ZooKeeperClient,
 } from 'node-zookeeper-client';
-import { messageOf } from '../../../errors/lts-error.js';
-import { FrameReader } from './frames.js';
-import type { Server } from './servers.js';
-import { TlsRelay } from './tls-relay.js';
+import { messageOf } from '../../../errors/lts-error.ts';
+import { FrameReader } from './frames.ts';
+import type { Server } from './servers.ts';
+import { TlsRelay } from './tls-relay.ts';
 
 /** The identity of a ZooKeeper session, and the last transaction that it has seen. */
 export interface SessionKey {

@@ -1,13 +1,13 @@
-import { messageOf } from '../../../errors/lts-error.js';
-import { maxMembers } from '../../limits.js';
-import { Listeners } from '../../listeners.js';
-import { compareMembers, decodeMember } from '../../member-codec.js';
-import type { Member, MemberKind, Subscription } from '../../registry.js';
-import type { Connection } from './connection.js';
-import { withFolder } from './layout.js';
-import type { Resource, ResourceContext } from './resource.js';
-import { ReconcileLoop } from './reconcile-loop.js';
-import { codeOf } from './zk-error.js';
+import { messageOf } from '../../../errors/lts-error.ts';
+import { maxMembers } from '../../limits.ts';
+import { Listeners } from '../../listeners.ts';
+import { compareMembers, decodeMember } from '../../member-codec.ts';
+import type { Member, MemberKind, Subscription } from '../../registry.ts';
+import type { Connection } from './connection.ts';
+import { withFolder } from './layout.ts';
+import type { Resource, ResourceContext } from './resource.ts';
+import { ReconcileLoop } from './reconcile-loop.ts';
+import { codeOf } from './zk-error.ts';
 
 /**
  * Minimum pause between two lists, so that many new members cost a few lists, not one each. Each list has all members.

@@ -1,7 +1,7 @@
-import type { Timer } from '../../../time/clock.js';
-import type { Connection } from './connection.js';
-import type { Resource, ResourceContext } from './resource.js';
-import { codeOf } from './zk-error.js';
+import type { Timer } from '../../../time/clock.ts';
+import type { Connection } from './connection.ts';
+import type { Resource, ResourceContext } from './resource.ts';
+import { codeOf } from './zk-error.ts';
 
 /** Pause between two sweeps in milliseconds. */
 const sweepIntervalMs = 60_000;

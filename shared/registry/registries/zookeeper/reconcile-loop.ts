@@ -1,7 +1,7 @@
-import type { Logger } from '../../../log/logger.js';
-import { backoffMs } from '../../../time/backoff.js';
-import type { Clock, Timer } from '../../../time/clock.js';
-import type { Connection } from './connection.js';
+import type { Logger } from '../../../log/logger.ts';
+import { backoffMs } from '../../../time/backoff.ts';
+import type { Clock, Timer } from '../../../time/clock.ts';
+import type { Connection } from './connection.ts';
 
 export interface LoopOptions {
   /** Name of the reconciled object, for log lines. */

@@ -1,12 +1,12 @@
-import { LtsError } from '../../../errors/lts-error.js';
-import { oneTimeEvent } from '../../../one-time-event.js';
-import { encodeMember } from '../../member-codec.js';
-import type { Member, Registration } from '../../registry.js';
-import type { Connection } from './connection.js';
-import { withFolder, parentOf } from './layout.js';
-import type { Resource, ResourceContext } from './resource.js';
-import { ReconcileLoop } from './reconcile-loop.js';
-import { codeOf } from './zk-error.js';
+import { LtsError } from '../../../errors/lts-error.ts';
+import { oneTimeEvent } from '../../../one-time-event.ts';
+import { encodeMember } from '../../member-codec.ts';
+import type { Member, Registration } from '../../registry.ts';
+import type { Connection } from './connection.ts';
+import { withFolder, parentOf } from './layout.ts';
+import type { Resource, ResourceContext } from './resource.ts';
+import { ReconcileLoop } from './reconcile-loop.ts';
+import { codeOf } from './zk-error.ts';
 
 /**
  * Keeps one ephemeral node of this process in place. Its name has the incarnation in it, so after an answer that never

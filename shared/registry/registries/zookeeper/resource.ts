@@ -1,8 +1,8 @@
-import type { Logger } from '../../../log/logger.js';
-import type { Clock } from '../../../time/clock.js';
-import type { Connection } from './connection.js';
-import type { Layout } from './layout.js';
-import type { Session } from './session.js';
+import type { Logger } from '../../../log/logger.ts';
+import type { Clock } from '../../../time/clock.ts';
+import type { Connection } from './connection.ts';
+import type { Layout } from './layout.ts';
+import type { Session } from './session.ts';
 
 /** A registration, election or watch that a registry maintains across connected periods. */
 export interface Resource {

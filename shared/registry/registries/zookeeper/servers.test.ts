@@ -1,6 +1,6 @@
 import type { lookup } from 'node:dns/promises';
 import { describe, expect, it } from 'vitest';
-import { parseConnect, withAddress } from './servers.js';
+import { parseConnect, withAddress } from './servers.ts';
 
 describe('parseConnect', () => {
   it('reads hosts, ports, IPv6 and the path', () => {

@@ -1,5 +1,5 @@
 import { lookup } from 'node:dns/promises';
-import { LtsError } from '../../../errors/lts-error.js';
+import { LtsError } from '../../../errors/lts-error.ts';
 
 /** A server of the ensemble. */
 export interface Server {

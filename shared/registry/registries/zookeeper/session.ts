@@ -1,16 +1,16 @@
 import { isIP } from 'node:net';
-import { LtsError } from '../../../errors/lts-error.js';
-import type { Logger } from '../../../log/logger.js';
-import { Outage } from '../../../log/outage.js';
-import { backoffMs } from '../../../time/backoff.js';
-import type { Clock, Timer } from '../../../time/clock.js';
-import { withDeadline } from '../../../time/deadline.js';
-import { oneTimeEvent } from '../../../one-time-event.js';
-import { Listeners } from '../../listeners.js';
-import type { RegistryState, Subscription } from '../../registry.js';
-import { Connection } from './connection.js';
-import { closedByServer, type SessionKey } from './library-link.js';
-import { type Server, withAddress } from './servers.js';
+import { LtsError } from '../../../errors/lts-error.ts';
+import type { Logger } from '../../../log/logger.ts';
+import { Outage } from '../../../log/outage.ts';
+import { backoffMs } from '../../../time/backoff.ts';
+import type { Clock, Timer } from '../../../time/clock.ts';
+import { withDeadline } from '../../../time/deadline.ts';
+import { oneTimeEvent } from '../../../one-time-event.ts';
+import { Listeners } from '../../listeners.ts';
+import type { RegistryState, Subscription } from '../../registry.ts';
+import { Connection } from './connection.ts';
+import { closedByServer, type SessionKey } from './library-link.ts';
+import { type Server, withAddress } from './servers.ts';
 
 export interface SessionOptions {
   servers: readonly Server[];

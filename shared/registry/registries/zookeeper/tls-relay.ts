@@ -7,9 +7,9 @@ import {
   checkCertificate,
   hasCertificate,
   readAccessFile,
-} from '../../../access/access-folder.js';
-import { messageOf } from '../../../errors/lts-error.js';
-import type { Server } from './servers.js';
+} from '../../../access/access-folder.ts';
+import { messageOf } from '../../../errors/lts-error.ts';
+import type { Server } from './servers.ts';
 
 const setting = 'zookeeperTls';
 

@@ -1,4 +1,4 @@
-import { LtsError, messageOf } from '../../../errors/lts-error.js';
+import { LtsError, messageOf } from '../../../errors/lts-error.ts';
 
 /**
  * The outcome of an operation. NOT_SENT: certainly without effect. UNKNOWN: the connection ended before the answer, so

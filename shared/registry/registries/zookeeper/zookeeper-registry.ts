@@ -1,10 +1,10 @@
-import { readSecretLine } from '../../../config/secret-line.js';
-import { LtsError } from '../../../errors/lts-error.js';
-import type { Logger } from '../../../log/logger.js';
-import { type Clock, systemClock } from '../../../time/clock.js';
-import { withDeadline } from '../../../time/deadline.js';
-import { checkCandidate, maxDocumentWatches } from '../../limits.js';
-import { checkMember } from '../../member-codec.js';
+import { readSecretLine } from '../../../config/secret-line.ts';
+import { LtsError } from '../../../errors/lts-error.ts';
+import type { Logger } from '../../../log/logger.ts';
+import { type Clock, systemClock } from '../../../time/clock.ts';
+import { withDeadline } from '../../../time/deadline.ts';
+import { checkCandidate, maxDocumentWatches } from '../../limits.ts';
+import { checkMember } from '../../member-codec.ts';
 import type {
   Election,
   ElectionNode,
@@ -15,18 +15,18 @@ import type {
   RegistryDocument,
   RegistryState,
   Subscription,
-} from '../../registry.js';
-import { type DocumentWatch, ZooKeeperDocument } from './document.js';
-import { readQueue, ZooKeeperElection } from './election.js';
-import { Listeners } from '../../listeners.js';
-import { layoutOf } from './layout.js';
-import { MemberWatch } from './member-watch.js';
-import { OrphanSweep } from './orphan-sweep.js';
-import type { Resource, ResourceContext } from './resource.js';
-import { ZooKeeperRegistration } from './registration.js';
-import { parseConnect } from './servers.js';
-import { Session } from './session.js';
-import { checkZooKeeperTls } from './tls-relay.js';
+} from '../../registry.ts';
+import { type DocumentWatch, ZooKeeperDocument } from './document.ts';
+import { readQueue, ZooKeeperElection } from './election.ts';
+import { Listeners } from '../../listeners.ts';
+import { layoutOf } from './layout.ts';
+import { MemberWatch } from './member-watch.ts';
+import { OrphanSweep } from './orphan-sweep.ts';
+import type { Resource, ResourceContext } from './resource.ts';
+import { ZooKeeperRegistration } from './registration.ts';
+import { parseConnect } from './servers.ts';
+import { Session } from './session.ts';
+import { checkZooKeeperTls } from './tls-relay.ts';
 
 /** Maximum time for removing nodes one by one, in milliseconds. */
 const closeTimeoutMs = 3_000;

@@ -1,9 +1,9 @@
 import pg from 'pg';
 import { afterAll, afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { eventually } from '../../../kit/eventually.js';
-import { admit, finish, OpenStore, owner, t0 } from '../fixture.js';
-import { type PostgresFixture, SharedPostgres } from './fixture.js';
-import { StoreProcess } from '../process.js';
+import { eventually } from '../../../kit/eventually.ts';
+import { admit, finish, OpenStore, owner, t0 } from '../fixture.ts';
+import { type PostgresFixture, SharedPostgres } from './fixture.ts';
+import { StoreProcess } from '../process.ts';
 
 const server = new SharedPostgres();
 afterAll(() => server.stop());

@@ -1,15 +1,15 @@
 import { randomBytes } from 'node:crypto';
 import pg from 'pg';
-import type { QueueStore } from '../../../../services/job-tracker/store/queue-store.js';
-import { alone, migrate, migrations } from '../../../../services/job-tracker/store/postgres/migrate.js';
-import { onConnection } from '../../../../services/job-tracker/store/postgres/open.js';
+import type { QueueStore } from '../../../../services/job-tracker/store/queue-store.ts';
+import { alone, migrate, migrations } from '../../../../services/job-tracker/store/postgres/migrate.ts';
+import { onConnection } from '../../../../services/job-tracker/store/postgres/open.ts';
 import {
   createPostgresStore,
   type PostgresStoreOptions,
-} from '../../../../services/job-tracker/store/postgres/postgres-store.js';
-import { systemClock } from '../../../../shared/time/clock.js';
-import { type Postgres, startPostgres } from '../../../kit/postgres.js';
-import type { StoreFixture } from '../fixture.js';
+} from '../../../../services/job-tracker/store/postgres/postgres-store.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
+import { type Postgres, startPostgres } from '../../../kit/postgres.ts';
+import type { StoreFixture } from '../fixture.ts';
 
 /** A separate database on a shared server. */
 export class PostgresFixture implements StoreFixture {

@@ -1,12 +1,12 @@
 import { randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
-import { newId } from '../../../../shared/ids.js';
-import { createPostgresStore } from '../../../../services/job-tracker/store/postgres/postgres-store.js';
-import { limitFiles } from '../../../kit/file-limit.js';
-import { serverUser, startPostgres } from '../../../kit/postgres.js';
-import { systemPart } from '../../../kit/system-parts.js';
-import { admit, OpenStore } from '../fixture.js';
+import { newId } from '../../../../shared/ids.ts';
+import { createPostgresStore } from '../../../../services/job-tracker/store/postgres/postgres-store.ts';
+import { limitFiles } from '../../../kit/file-limit.ts';
+import { serverUser, startPostgres } from '../../../kit/postgres.ts';
+import { systemPart } from '../../../kit/system-parts.ts';
+import { admit, OpenStore } from '../fixture.ts';
 
 /** Returns the child processes of a process. */
 function childrenOf(pid: number): number[] {

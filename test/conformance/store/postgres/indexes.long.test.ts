@@ -1,8 +1,8 @@
 import pg from 'pg';
 import { afterAll, afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
-import { startPgBouncer } from '../../../kit/pgbouncer.js';
-import { admit, finish, OpenStore, worker } from '../fixture.js';
-import { type PostgresFixture, SharedPostgres } from './fixture.js';
+import { startPgBouncer } from '../../../kit/pgbouncer.ts';
+import { admit, finish, OpenStore, worker } from '../fixture.ts';
+import { type PostgresFixture, SharedPostgres } from './fixture.ts';
 
 const server = new SharedPostgres();
 const spareIndexBytes = 100_000;

@@ -1,7 +1,7 @@
 import { afterAll, expect, it, onTestFinished } from 'vitest';
-import { stateCodes } from '../../../../services/job-tracker/store/common/codes.js';
-import { limit, OpenStore } from '../fixture.js';
-import { SharedPostgres } from './fixture.js';
+import { stateCodes } from '../../../../services/job-tracker/store/common/codes.ts';
+import { limit, OpenStore } from '../fixture.ts';
+import { SharedPostgres } from './fixture.ts';
 
 const server = new SharedPostgres();
 afterAll(() => server.stop());

@@ -1,8 +1,8 @@
 import { afterAll } from 'vitest';
-import { type PgBouncer, startPgBouncer } from '../../../kit/pgbouncer.js';
-import { startPostgres } from '../../../kit/postgres.js';
-import { queueStoreConformance } from '../suite.js';
-import { makeTemplate, PostgresFixture } from './fixture.js';
+import { type PgBouncer, startPgBouncer } from '../../../kit/pgbouncer.ts';
+import { startPostgres } from '../../../kit/postgres.ts';
+import { queueStoreConformance } from '../suite.ts';
+import { makeTemplate, PostgresFixture } from './fixture.ts';
 
 const server = startPostgres();
 let started: Promise<PgBouncer> | undefined;

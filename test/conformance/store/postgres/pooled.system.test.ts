@@ -1,11 +1,11 @@
 import pg from 'pg';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
-import { Connection } from '../../../../services/job-tracker/store/postgres/connections/connection.js';
-import { systemClock } from '../../../../shared/time/clock.js';
-import { type PgBouncer, startPgBouncer } from '../../../kit/pgbouncer.js';
-import { startPostgres } from '../../../kit/postgres.js';
-import { finish, OpenStore } from '../fixture.js';
-import { PostgresFixture } from './fixture.js';
+import { Connection } from '../../../../services/job-tracker/store/postgres/connections/connection.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
+import { type PgBouncer, startPgBouncer } from '../../../kit/pgbouncer.ts';
+import { startPostgres } from '../../../kit/postgres.ts';
+import { finish, OpenStore } from '../fixture.ts';
+import { PostgresFixture } from './fixture.ts';
 
 const server = startPostgres();
 let started: Promise<PgBouncer> | undefined;

@@ -1,12 +1,12 @@
 import pg from 'pg';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { newId } from '../../../../shared/ids.js';
-import { systemClock } from '../../../../shared/time/clock.js';
-import { createPostgresStore } from '../../../../services/job-tracker/store/postgres/postgres-store.js';
-import { PostgresTools } from '../../../../services/job-tracker/store/postgres/postgres-tools.js';
-import { eventually } from '../../../kit/eventually.js';
-import { type Postgres, startPostgres, startStandby } from '../../../kit/postgres.js';
-import { admit, enroll, finish, limit, OpenStore } from '../fixture.js';
+import { newId } from '../../../../shared/ids.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
+import { createPostgresStore } from '../../../../services/job-tracker/store/postgres/postgres-store.ts';
+import { PostgresTools } from '../../../../services/job-tracker/store/postgres/postgres-tools.ts';
+import { eventually } from '../../../kit/eventually.ts';
+import { type Postgres, startPostgres, startStandby } from '../../../kit/postgres.ts';
+import { admit, enroll, finish, limit, OpenStore } from '../fixture.ts';
 
 /** A real server whose commits wait for a stand-by, and that stand-by. */
 let primary: Postgres;

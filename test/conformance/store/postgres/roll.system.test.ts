@@ -3,23 +3,23 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pg from 'pg';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
-import { packageRoot } from '../../../../shared/package-root.js';
-import { version } from '../../../../shared/version.js';
-import { systemClock } from '../../../../shared/time/clock.js';
+import { packageRoot } from '../../../../shared/package-root.ts';
+import { version } from '../../../../shared/version.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
 import {
   type FunctionSet,
   functionSet,
   own,
   prefixOf,
-} from '../../../../services/job-tracker/store/postgres/function-sets.js';
-import { type Migration, migrations, readMigrations } from '../../../../services/job-tracker/store/postgres/migrate.js';
-import { PostgresTools } from '../../../../services/job-tracker/store/postgres/postgres-tools.js';
-import { eventually } from '../../../kit/eventually.js';
-import { releases, storeOf } from '../../../upgrade/fixtures.js';
-import { functionsOf, schemaOf } from './schema.js';
-import { admit, OpenStore, owner } from '../fixture.js';
-import { type PostgresFixture, SharedPostgres } from './fixture.js';
-import { StoreProcess } from '../process.js';
+} from '../../../../services/job-tracker/store/postgres/function-sets.ts';
+import { type Migration, migrations, readMigrations } from '../../../../services/job-tracker/store/postgres/migrate.ts';
+import { PostgresTools } from '../../../../services/job-tracker/store/postgres/postgres-tools.ts';
+import { eventually } from '../../../kit/eventually.ts';
+import { releases, storeOf } from '../../../upgrade/fixtures.ts';
+import { functionsOf, schemaOf } from './schema.ts';
+import { admit, OpenStore, owner } from '../fixture.ts';
+import { type PostgresFixture, SharedPostgres } from './fixture.ts';
+import { StoreProcess } from '../process.ts';
 
 const server = new SharedPostgres();
 afterAll(() => server.stop());

@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { type Row, rowBytes, type RowType } from '../../../../services/job-tracker/store/postgres/commit/row-bytes.js';
-import * as rowTypes from '../../../../services/job-tracker/store/postgres/commit/rows.js';
-import { own } from '../../../../services/job-tracker/store/postgres/function-sets.js';
-import { type PostgresFixture, SharedPostgres } from './fixture.js';
+import { type Row, rowBytes, type RowType } from '../../../../services/job-tracker/store/postgres/commit/row-bytes.ts';
+import * as rowTypes from '../../../../services/job-tracker/store/postgres/commit/rows.ts';
+import { own } from '../../../../services/job-tracker/store/postgres/function-sets.ts';
+import { type PostgresFixture, SharedPostgres } from './fixture.ts';
 
 const server = new SharedPostgres();
 let fixture: PostgresFixture;

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
-import { functionFiles, isShared, own } from '../../../../services/job-tracker/store/postgres/function-sets.js';
-import type { PostgresFixture } from './fixture.js';
+import { functionFiles, isShared, own } from '../../../../services/job-tracker/store/postgres/function-sets.ts';
+import type { PostgresFixture } from './fixture.ts';
 
 const sharedNames = functionFiles.filter(isShared).map((file) => basename(file, '.sql'));
 const ownPrefix = own.replace('lts.', '');

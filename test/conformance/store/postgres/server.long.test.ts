@@ -4,20 +4,20 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pg from 'pg';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
-import { newId } from '../../../../shared/ids.js';
-import { systemClock } from '../../../../shared/time/clock.js';
-import { CommitFailed } from '../../../../services/job-tracker/store/commit-failed.js';
-import type { QueueStore } from '../../../../services/job-tracker/store/queue-store.js';
-import { ServerHealth } from '../../../../services/job-tracker/store/postgres/connections/health.js';
-import { Lanes } from '../../../../services/job-tracker/store/postgres/connections/lanes.js';
+import { newId } from '../../../../shared/ids.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
+import { CommitFailed } from '../../../../services/job-tracker/store/commit-failed.ts';
+import type { QueueStore } from '../../../../services/job-tracker/store/queue-store.ts';
+import { ServerHealth } from '../../../../services/job-tracker/store/postgres/connections/health.ts';
+import { Lanes } from '../../../../services/job-tracker/store/postgres/connections/lanes.ts';
 import {
   createPostgresStore,
   type PostgresStoreOptions,
-} from '../../../../services/job-tracker/store/postgres/postgres-store.js';
-import { eventually } from '../../../kit/eventually.js';
-import { type Postgres, postgresPrograms, startPostgres, startStandby } from '../../../kit/postgres.js';
-import { TcpProxy } from '../../../kit/tcp-proxy.js';
-import { admit, alter, cancel, enroll, finish, OpenStore, owner, t0 } from '../fixture.js';
+} from '../../../../services/job-tracker/store/postgres/postgres-store.ts';
+import { eventually } from '../../../kit/eventually.ts';
+import { type Postgres, postgresPrograms, startPostgres, startStandby } from '../../../kit/postgres.ts';
+import { TcpProxy } from '../../../kit/tcp-proxy.ts';
+import { admit, alter, cancel, enroll, finish, OpenStore, owner, t0 } from '../fixture.ts';
 
 /** Faults of the server itself. Each test has its own real server. */
 

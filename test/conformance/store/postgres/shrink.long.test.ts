@@ -1,11 +1,11 @@
 import { randomFillSync } from 'node:crypto';
 import pg from 'pg';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { idGenerator } from '../../../../shared/ids.js';
-import { eventually } from '../../../kit/eventually.js';
-import { admit, cancel, finish, OpenStore } from '../fixture.js';
-import { type PostgresFixture, SharedPostgres } from './fixture.js';
-import { own } from '../../../../services/job-tracker/store/postgres/function-sets.js';
+import { idGenerator } from '../../../../shared/ids.ts';
+import { eventually } from '../../../kit/eventually.ts';
+import { admit, cancel, finish, OpenStore } from '../fixture.ts';
+import { type PostgresFixture, SharedPostgres } from './fixture.ts';
+import { own } from '../../../../services/job-tracker/store/postgres/function-sets.ts';
 
 const server = new SharedPostgres();
 afterAll(() => server.stop());

@@ -1,15 +1,15 @@
 import { randomFillSync } from 'node:crypto';
-import { chunk, message, saveJournal } from '../journals.js';
+import { chunk, message, saveJournal } from '../journals.ts';
 import pg from 'pg';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { partIdOf } from '../../../../shared/workflow/part-id.js';
-import { partKey } from '../../../../services/job-tracker/store/task-key.js';
-import { idGenerator } from '../../../../shared/ids.js';
-import { systemClock } from '../../../../shared/time/clock.js';
-import { Connection } from '../../../../services/job-tracker/store/postgres/connections/connection.js';
-import { dropTimePartition } from '../../../../services/job-tracker/store/postgres/retention/time-partitions.js';
-import { admit, finish, OpenStore } from '../fixture.js';
-import { type PostgresFixture, SharedPostgres } from './fixture.js';
+import { partIdOf } from '../../../../shared/workflow/part-id.ts';
+import { partKey } from '../../../../services/job-tracker/store/task-key.ts';
+import { idGenerator } from '../../../../shared/ids.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
+import { Connection } from '../../../../services/job-tracker/store/postgres/connections/connection.ts';
+import { dropTimePartition } from '../../../../services/job-tracker/store/postgres/retention/time-partitions.ts';
+import { admit, finish, OpenStore } from '../fixture.ts';
+import { type PostgresFixture, SharedPostgres } from './fixture.ts';
 
 const server = new SharedPostgres();
 afterAll(() => server.stop());

@@ -1,12 +1,12 @@
 import { execFileSync } from 'node:child_process';
 import { expect, it, onTestFinished } from 'vitest';
-import { eventually } from '../../../kit/eventually.js';
-import { SmallDisk } from '../../../kit/small-disk.js';
-import { systemPart } from '../../../kit/system-parts.js';
-import { missing } from '../acked.js';
-import { admit, OpenStore } from '../fixture.js';
-import { StoreProcess } from '../process.js';
-import { SqliteFixture } from './fixture.js';
+import { eventually } from '../../../kit/eventually.ts';
+import { SmallDisk } from '../../../kit/small-disk.ts';
+import { systemPart } from '../../../kit/system-parts.ts';
+import { missing } from '../acked.ts';
+import { admit, OpenStore } from '../fixture.ts';
+import { StoreProcess } from '../process.ts';
+import { SqliteFixture } from './fixture.ts';
 
 it('a process whose disk fails to sync acks nothing that is lost', async () => {
   const fixture = new SqliteFixture();

@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { Admit } from '../../../../services/job-tracker/store/transitions.js';
-import { partKey } from '../../../../services/job-tracker/store/task-key.js';
-import { newId } from '../../../../shared/ids.js';
-import { systemClock } from '../../../../shared/time/clock.js';
-import { admit, allPartitions, finish, OpenStore, t0, worker } from '../fixture.js';
-import { SqliteFixture } from './fixture.js';
+import type { Admit } from '../../../../services/job-tracker/store/transitions.ts';
+import { partKey } from '../../../../services/job-tracker/store/task-key.ts';
+import { newId } from '../../../../shared/ids.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
+import { admit, allPartitions, finish, OpenStore, t0, worker } from '../fixture.ts';
+import { SqliteFixture } from './fixture.ts';
 
 const hourMs = 3_600_000;
 const later = { createdAt: t0 + hourMs };

@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { QueueStore } from '../../../../services/job-tracker/store/queue-store.js';
-import type { StoreFault } from '../../../../services/job-tracker/store/sqlite/faults.js';
-import { eventually } from '../../../kit/eventually.js';
-import { admit, OpenStore, owner, t0 } from '../fixture.js';
-import { SqliteFixture } from './fixture.js';
+import type { QueueStore } from '../../../../services/job-tracker/store/queue-store.ts';
+import type { StoreFault } from '../../../../services/job-tracker/store/sqlite/faults.ts';
+import { eventually } from '../../../kit/eventually.ts';
+import { admit, OpenStore, owner, t0 } from '../fixture.ts';
+import { SqliteFixture } from './fixture.ts';
 
 /** The first transaction is that of take. */
 const fault = (transaction: number, at: StoreFault['at'], does: StoreFault['does']): StoreFault => ({

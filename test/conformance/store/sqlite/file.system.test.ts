@@ -13,13 +13,13 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { openForWriting } from '../../../../services/job-tracker/store/sqlite/database.js';
-import { LockWait } from '../../../../services/job-tracker/store/sqlite/lock-wait.js';
-import { newId } from '../../../../shared/ids.js';
-import { packageRoot } from '../../../../shared/package-root.js';
-import { eventually } from '../../../kit/eventually.js';
-import { admit, enroll, finish, limit, OpenStore, owner, t0, worker } from '../fixture.js';
-import { SqliteFixture } from './fixture.js';
+import { openForWriting } from '../../../../services/job-tracker/store/sqlite/database.ts';
+import { LockWait } from '../../../../services/job-tracker/store/sqlite/lock-wait.ts';
+import { newId } from '../../../../shared/ids.ts';
+import { packageRoot } from '../../../../shared/package-root.ts';
+import { eventually } from '../../../kit/eventually.ts';
+import { admit, enroll, finish, limit, OpenStore, owner, t0, worker } from '../fixture.ts';
+import { SqliteFixture } from './fixture.ts';
 
 describe('the SQLite file', () => {
   let fixture: SqliteFixture;

@@ -1,13 +1,13 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { QueueStore } from '../../../../services/job-tracker/store/queue-store.js';
+import type { QueueStore } from '../../../../services/job-tracker/store/queue-store.ts';
 import {
   createSqliteStore,
   type SqliteStoreOptions,
-} from '../../../../services/job-tracker/store/sqlite/sqlite-store.js';
-import type { StoreFixture } from '../fixture.js';
-import { reusedThreads } from './reused-threads.js';
+} from '../../../../services/job-tracker/store/sqlite/sqlite-store.ts';
+import type { StoreFixture } from '../fixture.ts';
+import { reusedThreads } from './reused-threads.ts';
 
 /** A folder of its own with one database file. */
 export class SqliteFixture implements StoreFixture {

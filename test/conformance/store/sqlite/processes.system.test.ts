@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { eventually } from '../../../kit/eventually.js';
-import { missing } from '../acked.js';
-import { admit, OpenStore, owner, t0 } from '../fixture.js';
-import { SqliteFixture } from './fixture.js';
-import { StoreProcess } from '../process.js';
+import { eventually } from '../../../kit/eventually.ts';
+import { missing } from '../acked.ts';
+import { admit, OpenStore, owner, t0 } from '../fixture.ts';
+import { SqliteFixture } from './fixture.ts';
+import { StoreProcess } from '../process.ts';
 
 describe('processes on one SQLite file', () => {
   let fixture: SqliteFixture;

@@ -5,9 +5,9 @@ import type {
   StartThread,
   ThreadMessage,
   ThreadStart,
-} from '../../../../services/job-tracker/store/sqlite/threads/store-thread.js';
-import { sized } from '../../../kit/sized.js';
-import type { Lease } from './reused-thread-entry.js';
+} from '../../../../services/job-tracker/store/sqlite/threads/store-thread.ts';
+import { sized } from '../../../kit/sized.ts';
+import type { Lease } from './reused-thread-entry.ts';
 
 /** Threads without a store, by the role that they have loaded. */
 const idle = new Map<string, Worker[]>();

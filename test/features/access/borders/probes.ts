@@ -1,12 +1,12 @@
 import protobuf from 'protobufjs';
-import type { Rpc } from '../../../../shared/access/rpc-row.js';
-import { typesOf } from '../../../../shared/grpc/contract.js';
-import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.js';
-import { jobMessage } from '../../../../shared/grpc/codecs/job-codec.js';
-import type { MethodName } from '../../../../shared/grpc/methods.js';
-import { jobFieldNamed } from '../../../../shared/job/job-fields.js';
-import { sized } from '../../../kit/sized.js';
-import { foreign, marker, nextFire, own, type Things } from './scene.js';
+import type { Rpc } from '../../../../shared/access/rpc-row.ts';
+import { typesOf } from '../../../../shared/grpc/contract.ts';
+import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { jobMessage } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { MethodName } from '../../../../shared/grpc/methods.ts';
+import { jobFieldNamed } from '../../../../shared/job/job-fields.ts';
+import { sized } from '../../../kit/sized.ts';
+import { foreign, marker, nextFire, own, type Things } from './scene.ts';
 
 /*
  * Requests and jobs that try to reach another group. The fields come from the contract, so one that a row of the tables

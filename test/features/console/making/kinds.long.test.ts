@@ -6,11 +6,11 @@ import { promisify } from 'node:util';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { packageRoot } from '../../../../shared/package-root.js';
-import { echoMethod } from '../../../kit/echo-servers.js';
-import { eventually } from '../../../kit/eventually.js';
-import { openPage, type WatchedPage } from '../../../harness/console/browser.js';
-import { faultsOf } from '../../../harness/console/page-faults.js';
+import { packageRoot } from '../../../../shared/package-root.ts';
+import { echoMethod } from '../../../kit/echo-servers.ts';
+import { eventually } from '../../../kit/eventually.ts';
+import { openPage, type WatchedPage } from '../../../harness/console/browser.ts';
+import { faultsOf } from '../../../harness/console/page-faults.ts';
 import {
   button,
   choose,
@@ -20,7 +20,7 @@ import {
   fill,
   placeOf,
   type Typed,
-} from '../../../harness/console/desk.js';
+} from '../../../harness/console/desk.ts';
 
 const desk = new Desk();
 let tab: WatchedPage;

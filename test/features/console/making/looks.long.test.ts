@@ -2,10 +2,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { packageRoot } from '../../../../shared/package-root.js';
-import { openPage, usualView, type View } from '../../../harness/console/browser.js';
-import { faultsOf } from '../../../harness/console/page-faults.js';
-import { Desk, fill, placeOf } from '../../../harness/console/desk.js';
+import { packageRoot } from '../../../../shared/package-root.ts';
+import { openPage, usualView, type View } from '../../../harness/console/browser.ts';
+import { faultsOf } from '../../../harness/console/page-faults.ts';
+import { Desk, fill, placeOf } from '../../../harness/console/desk.ts';
 
 const desk = new Desk();
 const text = `#!/bin/sh

@@ -1,9 +1,9 @@
 import type { Page, Route } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
-import { eventually } from '../../../kit/eventually.js';
-import { openPage, type WatchedPage } from '../../../harness/console/browser.js';
-import { faultsOf } from '../../../harness/console/page-faults.js';
-import { button, Desk, fill, focused, placeOf, type Typed } from '../../../harness/console/desk.js';
+import { eventually } from '../../../kit/eventually.ts';
+import { openPage, type WatchedPage } from '../../../harness/console/browser.ts';
+import { faultsOf } from '../../../harness/console/page-faults.ts';
+import { button, Desk, fill, focused, placeOf, type Typed } from '../../../harness/console/desk.ts';
 
 const desk = new Desk();
 let tab: WatchedPage;

@@ -7,10 +7,10 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { create } from 'tar';
 import { expect, it, onTestFinished } from 'vitest';
-import { eventually } from '../../../kit/eventually.js';
-import { ServiceProcess } from '../../../kit/service-process.js';
-import { desk, nameOf, open, page, shows, suite, useDeskPage, yearly } from '../../../harness/console/desk-page.js';
-import { button, confirm, fill, type Typed } from '../../../harness/console/desk.js';
+import { eventually } from '../../../kit/eventually.ts';
+import { ServiceProcess } from '../../../kit/service-process.ts';
+import { desk, nameOf, open, page, shows, suite, useDeskPage, yearly } from '../../../harness/console/desk-page.ts';
+import { button, confirm, fill, type Typed } from '../../../harness/console/desk.ts';
 
 useDeskPage();
 

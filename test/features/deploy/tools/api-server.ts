@@ -1,10 +1,10 @@
 import { generateKeyPairSync, randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { OwnServer, serverFolder } from '../../../kit/own-server.js';
-import { lastingPort } from '../../../kit/ports.js';
-import { systemPart } from '../../../kit/system-parts.js';
-import { runTool } from './run-tool.js';
+import { OwnServer, serverFolder } from '../../../kit/own-server.ts';
+import { lastingPort } from '../../../kit/ports.ts';
+import { systemPart } from '../../../kit/system-parts.ts';
+import { runTool } from './run-tool.ts';
 
 /** The control plane of Kubernetes on loopback. It makes pods, but has no node to run them. */
 export interface ApiServer {

@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { eventually } from '../../../kit/eventually.js';
-import { lts } from '../../../kit/lts.js';
-import { systemPart } from '../../../kit/system-parts.js';
-import { ComposeHost } from '../../../harness/deploy/compose-host.js';
-import { composeFiles } from '../../../harness/deploy/deploy-files.js';
-import { startOutsideWorker, submitByGrpcurl } from './outside.js';
-import { runTool } from './run-tool.js';
-import { testFolder } from './test-folder.js';
+import { eventually } from '../../../kit/eventually.ts';
+import { lts } from '../../../kit/lts.ts';
+import { systemPart } from '../../../kit/system-parts.ts';
+import { ComposeHost } from '../../../harness/deploy/compose-host.ts';
+import { composeFiles } from '../../../harness/deploy/deploy-files.ts';
+import { startOutsideWorker, submitByGrpcurl } from './outside.ts';
+import { runTool } from './run-tool.ts';
+import { testFolder } from './test-folder.ts';
 
 const combinations = composeFiles.flatMap((file) =>
   [[], ['access'], ['metrics'], ['access', 'metrics']].map((overlays: string[]) => ({ file, overlays })),

@@ -1,10 +1,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { packageRoot } from '../../../../shared/package-root.js';
-import { deployText } from '../../../harness/deploy/deploy-files.js';
-import { runTool } from './run-tool.js';
-import { testFolder } from './test-folder.js';
+import { packageRoot } from '../../../../shared/package-root.ts';
+import { deployText } from '../../../harness/deploy/deploy-files.ts';
+import { runTool } from './run-tool.ts';
+import { testFolder } from './test-folder.ts';
 
 it('the dashboard fits the schema of the Grafana that Compose starts', async () => {
   const cwd = testFolder();

@@ -1,15 +1,15 @@
 import { appendFileSync, cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { packageRoot } from '../../../../shared/package-root.js';
-import { eventually } from '../../../kit/eventually.js';
-import { promtool } from '../../../harness/deploy/prometheus.js';
-import { generatedFiles, renderChart } from '../chart.js';
-import { deployText, type Manifest } from '../../../harness/deploy/deploy-files.js';
-import { type ApiServer, startApiServer } from './api-server.js';
-import { runTool } from './run-tool.js';
-import { testFolder } from './test-folder.js';
-import { variants } from './variants.js';
+import { packageRoot } from '../../../../shared/package-root.ts';
+import { eventually } from '../../../kit/eventually.ts';
+import { promtool } from '../../../harness/deploy/prometheus.ts';
+import { generatedFiles, renderChart } from '../chart.ts';
+import { deployText, type Manifest } from '../../../harness/deploy/deploy-files.ts';
+import { type ApiServer, startApiServer } from './api-server.ts';
+import { runTool } from './run-tool.ts';
+import { testFolder } from './test-folder.ts';
+import { variants } from './variants.ts';
 
 const linesOf = (text: string): string[] => text.trim().split('\n');
 

@@ -2,13 +2,13 @@
 import { cpSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { version } from '../../../../shared/version.js';
-import { cloneInto, npmEnv } from '../../../harness/deploy/outside-project.js';
-import { systemPart } from '../../../kit/system-parts.js';
-import { packServer } from '../packed-server.js';
-import { diskFolder, rootWords } from './root-folder.js';
-import { runTool } from './run-tool.js';
-import { testFolder } from './test-folder.js';
+import { version } from '../../../../shared/version.ts';
+import { cloneInto, npmEnv } from '../../../harness/deploy/outside-project.ts';
+import { systemPart } from '../../../kit/system-parts.ts';
+import { packServer } from '../packed-server.ts';
+import { diskFolder, rootWords } from './root-folder.ts';
+import { runTool } from './run-tool.ts';
+import { testFolder } from './test-folder.ts';
 
 const folder = diskFolder();
 const root = join(folder.path, 'root');

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { TaskTracker } from '../../../../services/task-tracker/index.js';
-import { serverName } from '../../../../shared/access/access.js';
-import { systemPart } from '../../../kit/system-parts.js';
-import { runTool } from './run-tool.js';
+import { TaskTracker } from '../../../../services/task-tracker/index.ts';
+import { serverName } from '../../../../shared/access/access.ts';
+import { systemPart } from '../../../kit/system-parts.ts';
+import { runTool } from './run-tool.ts';
 
 // The users of a deployment, who know only the address of its gateway. `access` is a folder of `lts access init`.
 

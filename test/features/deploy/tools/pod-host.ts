@@ -2,10 +2,10 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { StatefulSetSpec } from 'kubernetes-types/apps/v1.js';
 import type { Container, PodSpec } from 'kubernetes-types/core/v1.js';
-import { packageRoot } from '../../../../shared/package-root.js';
-import { lastingPort } from '../../../kit/ports.js';
-import { ServiceProcess } from '../../../kit/service-process.js';
-import { type Manifest, readImage } from '../../../harness/deploy/deploy-files.js';
+import { packageRoot } from '../../../../shared/package-root.ts';
+import { lastingPort } from '../../../kit/ports.ts';
+import { ServiceProcess } from '../../../kit/service-process.ts';
+import { type Manifest, readImage } from '../../../harness/deploy/deploy-files.ts';
 
 export interface PodHostOptions {
   folder: string;

@@ -1,18 +1,18 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { JobClient } from '../../../../services/job-client/index.js';
-import { partitionOf } from '../../../../shared/partition.js';
-import { Admin } from '../../../harness/cluster/admin.js';
-import { eventually } from '../../../kit/eventually.js';
-import { lts } from '../../../kit/lts.js';
-import { startPasswordPostgres } from '../../../kit/password-postgres.js';
-import { ZooKeeperServer } from '../../../kit/zookeeper.js';
-import { renderChart } from '../chart.js';
-import { startOutsideWorker, submitByGrpcurl } from './outside.js';
-import { PodHost, type PodHostOptions } from './pod-host.js';
-import { testFolder } from './test-folder.js';
-import { variants } from './variants.js';
+import { JobClient } from '../../../../services/job-client/index.ts';
+import { partitionOf } from '../../../../shared/partition.ts';
+import { Admin } from '../../../harness/cluster/admin.ts';
+import { eventually } from '../../../kit/eventually.ts';
+import { lts } from '../../../kit/lts.ts';
+import { startPasswordPostgres } from '../../../kit/password-postgres.ts';
+import { ZooKeeperServer } from '../../../kit/zookeeper.ts';
+import { renderChart } from '../chart.ts';
+import { startOutsideWorker, submitByGrpcurl } from './outside.ts';
+import { PodHost, type PodHostOptions } from './pod-host.ts';
+import { testFolder } from './test-folder.ts';
+import { variants } from './variants.ts';
 
 /** Starts the servers and makes the Secrets that an operator provides. */
 async function provide(folder: string, secretName: string): Promise<PodHostOptions> {

@@ -3,12 +3,12 @@ import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, it } from 'vitest';
-import { packageRoot } from '../../../../shared/package-root.js';
-import { version } from '../../../../shared/version.js';
-import { buildTimeoutMs, maven } from '../../../harness/libraries/jars.js';
-import { systemPart } from '../../../kit/system-parts.js';
-import { runTool } from './run-tool.js';
-import { testFolder } from './test-folder.js';
+import { packageRoot } from '../../../../shared/package-root.ts';
+import { version } from '../../../../shared/version.ts';
+import { buildTimeoutMs, maven } from '../../../harness/libraries/jars.ts';
+import { systemPart } from '../../../kit/system-parts.ts';
+import { runTool } from './run-tool.ts';
+import { testFolder } from './test-folder.ts';
 
 interface Repository {
   /** The bare repository. */

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { relaySettings } from '../../../../services/job-client/relay/config.js';
-import { loadSettings } from '../../../../shared/config/load-settings.js';
-import { composeFiles } from '../../../harness/deploy/deploy-files.js';
-import { systemPart } from '../../../kit/system-parts.js';
-import { renderChart } from '../chart.js';
-import { runTool } from './run-tool.js';
+import { relaySettings } from '../../../../services/job-client/relay/config.ts';
+import { loadSettings } from '../../../../shared/config/load-settings.ts';
+import { composeFiles } from '../../../harness/deploy/deploy-files.ts';
+import { systemPart } from '../../../kit/system-parts.ts';
+import { renderChart } from '../chart.ts';
+import { runTool } from './run-tool.ts';
 
 const from = 'mysql://shop@db.example.com/shop';
 

@@ -2,11 +2,11 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { packageRoot } from '../../../../shared/package-root.js';
-import { version } from '../../../../shared/version.js';
-import { systemPart } from '../../../kit/system-parts.js';
-import { runTool } from './run-tool.js';
-import { testFolder } from './test-folder.js';
+import { packageRoot } from '../../../../shared/package-root.ts';
+import { version } from '../../../../shared/version.ts';
+import { systemPart } from '../../../kit/system-parts.ts';
+import { runTool } from './run-tool.ts';
+import { testFolder } from './test-folder.ts';
 
 const workflows = join(packageRoot, '.github/workflows');
 

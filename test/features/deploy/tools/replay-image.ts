@@ -2,10 +2,10 @@ import { cpSync, mkdirSync, realpathSync, symlinkSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { DockerfileParser } from 'dockerfile-ast';
-import { systemPart } from '../../../kit/system-parts.js';
-import { deployText, readImage } from '../../../harness/deploy/deploy-files.js';
-import { rootWords } from './root-folder.js';
-import { runTool } from './run-tool.js';
+import { systemPart } from '../../../kit/system-parts.ts';
+import { deployText, readImage } from '../../../harness/deploy/deploy-files.ts';
+import { rootWords } from './root-folder.ts';
+import { runTool } from './run-tool.ts';
 
 /** The PATH inside an image. */
 export const imagePath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';

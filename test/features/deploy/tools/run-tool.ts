@@ -1,5 +1,5 @@
 import { execFile, type ExecFileOptions } from 'node:child_process';
-import { packageRoot } from '../../../../shared/package-root.js';
+import { packageRoot } from '../../../../shared/package-root.ts';
 
 /** Runs a program in the root of the repository, and returns its output. Rejects with all that it has printed. */
 export function runTool(

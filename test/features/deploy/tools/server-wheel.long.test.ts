@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { systemPart } from '../../../kit/system-parts.js';
-import { copyOfNode, expectWorkingServer, packServer } from '../packed-server.js';
-import { runTool } from './run-tool.js';
-import { testFolder } from './test-folder.js';
+import { systemPart } from '../../../kit/system-parts.ts';
+import { copyOfNode, expectWorkingServer, packServer } from '../packed-server.ts';
+import { runTool } from './run-tool.ts';
+import { testFolder } from './test-folder.ts';
 
 it('the wheel runs a job outside the checkout, without Node.js on the PATH', async () => {
   const { wheel } = await packServer(copyOfNode('The licence of Node.js'));

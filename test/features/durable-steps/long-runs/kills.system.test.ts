@@ -2,12 +2,12 @@
 import { copyFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { packageRoot } from '../../../../shared/package-root.js';
-import { eventually } from '../../../kit/eventually.js';
-import { startPostgres } from '../../../kit/postgres.js';
-import { storesFor } from '../../../kit/sized.js';
-import type { Site } from '../../../harness/programs/site.js';
-import { digestOf, hold, numbers, runners, startSite } from './long-runs.js';
+import { packageRoot } from '../../../../shared/package-root.ts';
+import { eventually } from '../../../kit/eventually.ts';
+import { startPostgres } from '../../../kit/postgres.ts';
+import { storesFor } from '../../../kit/sized.ts';
+import type { Site } from '../../../harness/programs/site.ts';
+import { digestOf, hold, numbers, runners, startSite } from './long-runs.ts';
 
 const tasks = ['agent', 'cart'];
 const cart = { task_id: 'cart', node_group: 'shop' };

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { onTestFinished } from 'vitest';
-import { eventually } from '../../../kit/eventually.js';
-import { Site } from '../../../harness/programs/site.js';
+import { eventually } from '../../../kit/eventually.ts';
+import { Site } from '../../../harness/programs/site.ts';
 
 export const runners: URL = new URL('worker.js', import.meta.url);
 

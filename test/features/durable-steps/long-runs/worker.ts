@@ -1,9 +1,9 @@
 /** An agent's loop and a cart, as a module for `lts task-tracker`. */
 import { createHash } from 'node:crypto';
-import type { Runners } from '../../../../services/task-tracker/index.js';
-import { eventually } from '../../../kit/eventually.js';
-import { loadLibrary } from '../../../harness/programs/program.js';
-import { Records } from '../../../harness/programs/records.js';
+import type { Runners } from '../../../../services/task-tracker/index.ts';
+import { eventually } from '../../../kit/eventually.ts';
+import { loadLibrary } from '../../../harness/programs/program.ts';
+import { Records } from '../../../harness/programs/records.ts';
 
 const { TEST_RELEASE: root = '', TEST_RECORDS: folder = '' } = process.env;
 const { durable } = await loadLibrary(root);

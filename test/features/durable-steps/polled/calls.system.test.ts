@@ -3,13 +3,13 @@
 import { copyFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { packageRoot } from '../../../../shared/package-root.js';
-import { exampleOf, python } from '../../../harness/libraries/programs.js';
-import { Site } from '../../../harness/programs/site.js';
-import { eventually } from '../../../kit/eventually.js';
-import { type Postgres, startPostgres } from '../../../kit/postgres.js';
-import { startSite } from '../long-runs/long-runs.js';
-import { stateOf, StepCaller } from './step-caller.js';
+import { packageRoot } from '../../../../shared/package-root.ts';
+import { exampleOf, python } from '../../../harness/libraries/programs.ts';
+import { Site } from '../../../harness/programs/site.ts';
+import { eventually } from '../../../kit/eventually.ts';
+import { type Postgres, startPostgres } from '../../../kit/postgres.ts';
+import { startSite } from '../long-runs/long-runs.ts';
+import { stateOf, StepCaller } from './step-caller.ts';
 
 const result = (name: string, json = '"ok"'): object => ({ name, result: { json } });
 const failure = (name: string, more: object = {}): object => ({ name, error: { error: { message: 'boom' }, ...more } });

@@ -1,6 +1,6 @@
-import { type JsonTask, Poller } from '../../../harness/one-process/poller.js';
-import type { Site } from '../../../harness/programs/site.js';
-import { eventually } from '../../../kit/eventually.js';
+import { type JsonTask, Poller } from '../../../harness/one-process/poller.ts';
+import type { Site } from '../../../harness/programs/site.ts';
+import { eventually } from '../../../kit/eventually.ts';
 
 /** A step as the JSON of the two calls has it. */
 export interface JsonStep {

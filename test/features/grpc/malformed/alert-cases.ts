@@ -1,5 +1,5 @@
 import { status } from '@grpc/grpc-js';
-import { refused, type RequestRpc, taken } from './request-case.js';
+import { refused, type RequestRpc, taken } from './request-case.ts';
 
 const absent = { valid: () => ({ kind: 'alert', name: 'absent' }), code: status.NOT_FOUND };
 const byName = [

@@ -1,6 +1,6 @@
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, type IncomingHttpHeaders } from 'node:http2';
-import { eventually } from '../../../kit/eventually.js';
-import type { StreamEnd } from '../../../harness/protocol/work-stream.js';
+import { eventually } from '../../../kit/eventually.ts';
+import type { StreamEnd } from '../../../harness/protocol/work-stream.ts';
 
 /**
  * A gRPC stream that reads nothing until it is asked to, so its flow-control window fills, like that of a program that

@@ -1,4 +1,4 @@
-import { refused, type RequestRpc, taken } from './request-case.js';
+import { refused, type RequestRpc, taken } from './request-case.ts';
 
 const named = { node_group: 'declared', owner: 'app' };
 const job = { node_group: 'declared', task_id: 'yearly', cron_expression: '0 0 1 1 *' };

@@ -1,17 +1,17 @@
 import type { ClientDuplexStream, ServiceError, StatusObject } from '@grpc/grpc-js';
 import { status } from '@grpc/grpc-js';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import type { JobResult__Output } from '../../../../shared/grpc/generated/lts/v1/JobResult.js';
-import type { ListFeedbackResponse__Output } from '../../../../shared/grpc/generated/lts/v1/ListFeedbackResponse.js';
-import type { WatchFeedbackRequest } from '../../../../shared/grpc/generated/lts/v1/WatchFeedbackRequest.js';
-import type { WatchFeedbackResponse__Output } from '../../../../shared/grpc/generated/lts/v1/WatchFeedbackResponse.js';
-import { newId } from '../../../../shared/ids.js';
-import { eventually } from '../../../kit/eventually.js';
-import { Caller, toldOf } from '../../../harness/protocol/caller.js';
-import { startTrackerAndGateway, type TrackerAndGateway } from '../../../harness/protocol/tracker-and-gateway.js';
-import { expectTakesJobs, expectUnhurt } from './health.js';
-import { framesOf, hostileMessages, unreadable } from './hostile-values.js';
-import { type StreamEnd, WorkStream } from '../../../harness/protocol/work-stream.js';
+import type { JobResult__Output } from '../../../../shared/grpc/generated/lts/v1/JobResult.ts';
+import type { ListFeedbackResponse__Output } from '../../../../shared/grpc/generated/lts/v1/ListFeedbackResponse.ts';
+import type { WatchFeedbackRequest } from '../../../../shared/grpc/generated/lts/v1/WatchFeedbackRequest.ts';
+import type { WatchFeedbackResponse__Output } from '../../../../shared/grpc/generated/lts/v1/WatchFeedbackResponse.ts';
+import { newId } from '../../../../shared/ids.ts';
+import { eventually } from '../../../kit/eventually.ts';
+import { Caller, toldOf } from '../../../harness/protocol/caller.ts';
+import { startTrackerAndGateway, type TrackerAndGateway } from '../../../harness/protocol/tracker-and-gateway.ts';
+import { expectTakesJobs, expectUnhurt } from './health.ts';
+import { framesOf, hostileMessages, unreadable } from './hostile-values.ts';
+import { type StreamEnd, WorkStream } from '../../../harness/protocol/work-stream.ts';
 
 /** A feedback stream that can send anything. */
 class FeedbackStream {

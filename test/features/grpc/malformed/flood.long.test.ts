@@ -3,18 +3,18 @@ import { connect, type Socket } from 'node:net';
 import { gzipSync } from 'node:zlib';
 import { Metadata, status } from '@grpc/grpc-js';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { ListNodesResponse__Output } from '../../../../shared/grpc/generated/lts/v1/ListNodesResponse.js';
-import type { ListQueuesResponse__Output } from '../../../../shared/grpc/generated/lts/v1/ListQueuesResponse.js';
-import type { SubmitJobsResponse__Output } from '../../../../shared/grpc/generated/lts/v1/SubmitJobsResponse.js';
-import { newId } from '../../../../shared/ids.js';
-import { eventually } from '../../../kit/eventually.js';
-import { sized } from '../../../kit/sized.js';
-import { Caller } from '../../../harness/protocol/caller.js';
-import { type LoneTracker, startTracker } from '../../../harness/protocol/tracker-and-gateway.js';
-import { DeafStream } from './deaf-stream.js';
-import { expectTakesJobs, expectUnhurt, residentMiB } from './health.js';
-import { encodeLoose } from './hostile-values.js';
-import { WorkStream } from '../../../harness/protocol/work-stream.js';
+import type { ListNodesResponse__Output } from '../../../../shared/grpc/generated/lts/v1/ListNodesResponse.ts';
+import type { ListQueuesResponse__Output } from '../../../../shared/grpc/generated/lts/v1/ListQueuesResponse.ts';
+import type { SubmitJobsResponse__Output } from '../../../../shared/grpc/generated/lts/v1/SubmitJobsResponse.ts';
+import { newId } from '../../../../shared/ids.ts';
+import { eventually } from '../../../kit/eventually.ts';
+import { sized } from '../../../kit/sized.ts';
+import { Caller } from '../../../harness/protocol/caller.ts';
+import { type LoneTracker, startTracker } from '../../../harness/protocol/tracker-and-gateway.ts';
+import { DeafStream } from './deaf-stream.ts';
+import { expectTakesJobs, expectUnhurt, residentMiB } from './health.ts';
+import { encodeLoose } from './hostile-values.ts';
+import { WorkStream } from '../../../harness/protocol/work-stream.ts';
 
 /**
  * Maximum memory of the services during the floods. Higher in `npm test`, since more data accumulate on a busy machine.

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';
-import type { SubmitJobResponse__Output } from '../../../../shared/grpc/generated/lts/v1/SubmitJobResponse.js';
-import type { ServiceProcess } from '../../../kit/service-process.js';
-import type { Caller } from '../../../harness/protocol/caller.js';
+import type { SubmitJobResponse__Output } from '../../../../shared/grpc/generated/lts/v1/SubmitJobResponse.ts';
+import type { ServiceProcess } from '../../../kit/service-process.ts';
+import type { Caller } from '../../../harness/protocol/caller.ts';
 
 let count = 0;
 

@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import protobuf from 'protobufjs';
-import { packageRoot } from '../../../../shared/package-root.js';
+import { packageRoot } from '../../../../shared/package-root.ts';
 
 const files = readdirSync(join(packageRoot, 'proto/lts/v1'))
   .filter((file) => file.endsWith('_service.proto'))

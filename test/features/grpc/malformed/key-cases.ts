@@ -1,4 +1,4 @@
-import { refused, type RequestRpc, taken } from './request-case.js';
+import { refused, type RequestRpc, taken } from './request-case.ts';
 
 const group = { node_group: 'keyed' };
 const key = { ...group, limit_key: 'c-17' };

@@ -1,12 +1,12 @@
 import { status } from '@grpc/grpc-js';
-import { newId } from '../../../../shared/ids.js';
-import { refused, type RequestCase, type RequestRpc, taken } from './request-case.js';
-import { alertRpcs } from './alert-cases.js';
-import { definitionRpcs } from './definition-cases.js';
-import { keyRpcs } from './key-cases.js';
-import { runStateRpcs } from './run-state-cases.js';
-import { statisticsRpcs } from './statistics-cases.js';
-import { taskRpcs } from './task-cases.js';
+import { newId } from '../../../../shared/ids.ts';
+import { refused, type RequestCase, type RequestRpc, taken } from './request-case.ts';
+import { alertRpcs } from './alert-cases.ts';
+import { definitionRpcs } from './definition-cases.ts';
+import { keyRpcs } from './key-cases.ts';
+import { runStateRpcs } from './run-state-cases.ts';
+import { statisticsRpcs } from './statistics-cases.ts';
+import { taskRpcs } from './task-cases.ts';
 
 /** Node id of a worker that is connected during the tests. */
 export const worker = 'worker-to-drain';

@@ -1,20 +1,20 @@
 import { status } from '@grpc/grpc-js';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { reasons } from '../../../../shared/errors/reasons.js';
-import type { ExplainInstanceResponse__Output } from '../../../../shared/grpc/generated/lts/v1/ExplainInstanceResponse.js';
-import type { ListInstancesResponse__Output } from '../../../../shared/grpc/generated/lts/v1/ListInstancesResponse.js';
-import type { ListQueuesResponse__Output } from '../../../../shared/grpc/generated/lts/v1/ListQueuesResponse.js';
-import type { SubmitJobResponse__Output } from '../../../../shared/grpc/generated/lts/v1/SubmitJobResponse.js';
-import type { SubmitJobsResponse__Output } from '../../../../shared/grpc/generated/lts/v1/SubmitJobsResponse.js';
-import { eventually } from '../../../kit/eventually.js';
-import { sized } from '../../../kit/sized.js';
-import { Caller, rpcs, type Told } from '../../../harness/protocol/caller.js';
-import { startTrackerAndGateway, type TrackerAndGateway } from '../../../harness/protocol/tracker-and-gateway.js';
-import { expectTakesJobs, expectUnhurt } from './health.js';
-import { damagedMessages, encodeLoose, hostileMessages, unreadable } from './hostile-values.js';
-import type { RequestRpc } from './request-case.js';
-import { requestRpcs, worker } from './request-cases.js';
-import { WorkStream } from '../../../harness/protocol/work-stream.js';
+import { reasons } from '../../../../shared/errors/reasons.ts';
+import type { ExplainInstanceResponse__Output } from '../../../../shared/grpc/generated/lts/v1/ExplainInstanceResponse.ts';
+import type { ListInstancesResponse__Output } from '../../../../shared/grpc/generated/lts/v1/ListInstancesResponse.ts';
+import type { ListQueuesResponse__Output } from '../../../../shared/grpc/generated/lts/v1/ListQueuesResponse.ts';
+import type { SubmitJobResponse__Output } from '../../../../shared/grpc/generated/lts/v1/SubmitJobResponse.ts';
+import type { SubmitJobsResponse__Output } from '../../../../shared/grpc/generated/lts/v1/SubmitJobsResponse.ts';
+import { eventually } from '../../../kit/eventually.ts';
+import { sized } from '../../../kit/sized.ts';
+import { Caller, rpcs, type Told } from '../../../harness/protocol/caller.ts';
+import { startTrackerAndGateway, type TrackerAndGateway } from '../../../harness/protocol/tracker-and-gateway.ts';
+import { expectTakesJobs, expectUnhurt } from './health.ts';
+import { damagedMessages, encodeLoose, hostileMessages, unreadable } from './hostile-values.ts';
+import type { RequestRpc } from './request-case.ts';
+import { requestRpcs, worker } from './request-cases.ts';
+import { WorkStream } from '../../../harness/protocol/work-stream.ts';
 
 const ofBoth = [
   'JobService',

@@ -1,6 +1,6 @@
 import { status } from '@grpc/grpc-js';
-import { newId } from '../../../../shared/ids.js';
-import { refused, type RequestRpc } from './request-case.js';
+import { newId } from '../../../../shared/ids.ts';
+import { refused, type RequestRpc } from './request-case.ts';
 
 const run = { instance_id: newId(), node_group: 'hostile' };
 const save = { ...run, fencing_token: 1, sequence: 1, value: '{}' };

@@ -1,4 +1,4 @@
-import { refused, type RequestCase, type RequestRpc, taken } from './request-case.js';
+import { refused, type RequestCase, type RequestRpc, taken } from './request-case.ts';
 
 /** Ranges that every request of StatisticsService refuses. */
 const badRanges: RequestCase[] = [

@@ -1,6 +1,6 @@
 import { status } from '@grpc/grpc-js';
-import { newId } from '../../../../shared/ids.js';
-import { refused, type RequestCase, type RequestRpc, taken } from './request-case.js';
+import { newId } from '../../../../shared/ids.ts';
+import { refused, type RequestCase, type RequestRpc, taken } from './request-case.ts';
 
 const node = { node_group: 'polled', node_id: 'poller' };
 const poll = { ...node, types: ['resize'], wait: 0 };

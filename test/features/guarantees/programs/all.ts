@@ -1,6 +1,6 @@
-import { durablePrograms } from './durable-programs.js';
-import type { Programs } from '../../../harness/programs/program.js';
-import { runnerPrograms } from './runner-programs.js';
-import { workflowPrograms } from './workflow-programs.js';
+import { durablePrograms } from './durable-programs.ts';
+import type { Programs } from '../../../harness/programs/program.ts';
+import { runnerPrograms } from './runner-programs.ts';
+import { workflowPrograms } from './workflow-programs.ts';
 
 export const programs: Programs = { ...runnerPrograms, ...workflowPrograms, ...durablePrograms };

@@ -1,8 +1,8 @@
 /** A digest for each tenant, as a module for `lts task-tracker`. It mails up to five events at a time. */
 import { setTimeout } from 'node:timers/promises';
-import { durable, type Runners } from '../../../../services/task-tracker/index.js';
-import { Records } from '../../../harness/programs/records.js';
-import { digest } from './digest.js';
+import { durable, type Runners } from '../../../../services/task-tracker/index.ts';
+import { Records } from '../../../harness/programs/records.ts';
+import { digest } from './digest.ts';
 
 export const runners: Runners = digest.runner(
   durable(async ({ tenant }, { receive, step }) => {

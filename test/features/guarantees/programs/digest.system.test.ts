@@ -1,11 +1,11 @@
 // System parts: postgres.
 import { expect, it, onTestFinished } from 'vitest';
-import { packageRoot } from '../../../../shared/package-root.js';
-import { Site } from '../../../harness/programs/site.js';
-import { eventually } from '../../../kit/eventually.js';
-import { startPostgres } from '../../../kit/postgres.js';
-import { sized, storesFor } from '../../../kit/sized.js';
-import { digest } from './digest.js';
+import { packageRoot } from '../../../../shared/package-root.ts';
+import { Site } from '../../../harness/programs/site.ts';
+import { eventually } from '../../../kit/eventually.ts';
+import { startPostgres } from '../../../kit/postgres.ts';
+import { sized, storesFor } from '../../../kit/sized.ts';
+import { digest } from './digest.ts';
 
 const runners = new URL('digest-worker.js', import.meta.url);
 const tenants = ['ann', 'bob', 'cem', 'dee'];

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { type JobType, jobType } from '../../../../services/task-tracker/job-type.js';
+import { type JobType, jobType } from '../../../../services/task-tracker/job-type.ts';
 
 export const digest: JobType<{ tenant: string }> = jobType({
   type: 'digest',

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
-import type { AroundHook } from '../../../../services/task-tracker/index.js';
-import type { Programs } from '../../../harness/programs/program.js';
+import type { AroundHook } from '../../../../services/task-tracker/index.ts';
+import type { Programs } from '../../../harness/programs/program.ts';
 
 export const durablePrograms: Programs = {
   'settings-outside-steps': {

@@ -1,8 +1,8 @@
 /** An import of customers, each of whom goes to a CRM with a rate limit. A module for `lts task-tracker`. */
 import { z } from 'zod';
-import { DoNotRetry, type Runners } from '../../../../services/task-tracker/index.js';
-import { jobType } from '../../../../services/task-tracker/job-type.js';
-import { Records } from '../../../harness/programs/records.js';
+import { DoNotRetry, type Runners } from '../../../../services/task-tracker/index.ts';
+import { jobType } from '../../../../services/task-tracker/job-type.ts';
+import { Records } from '../../../harness/programs/records.ts';
 
 const records = new Records(process.env['TEST_RECORDS'] ?? '', 'import');
 

@@ -1,8 +1,8 @@
 // System parts: none.
 import { expect, it, onTestFinished } from 'vitest';
-import { packageRoot } from '../../../../shared/package-root.js';
-import { Site } from '../../../harness/programs/site.js';
-import { eventually } from '../../../kit/eventually.js';
+import { packageRoot } from '../../../../shared/package-root.ts';
+import { Site } from '../../../harness/programs/site.ts';
+import { eventually } from '../../../kit/eventually.ts';
 
 const runners = new URL('import-runners.js', import.meta.url);
 const emails = Array.from({ length: 1_500 }, (_, at) => `sean.o'brien+${at}@例え.example`);

@@ -1,5 +1,5 @@
 // Needs Linux or macOS: it shuts workers down with SIGTERM.
-import { programs } from './all.js';
-import { describePrograms } from './suite.js';
+import { programs } from './all.ts';
+import { describePrograms } from './suite.ts';
 
 describePrograms(programs);

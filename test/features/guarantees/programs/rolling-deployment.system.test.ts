@@ -1,8 +1,8 @@
 // System parts: none.
 import { expect, it, onTestFinished } from 'vitest';
-import { packageRoot } from '../../../../shared/package-root.js';
-import { Site } from '../../../harness/programs/site.js';
-import { eventually } from '../../../kit/eventually.js';
+import { packageRoot } from '../../../../shared/package-root.ts';
+import { Site } from '../../../harness/programs/site.ts';
+import { eventually } from '../../../kit/eventually.ts';
 
 const runners = new URL('rolling-worker.js', import.meta.url);
 const ids = Array.from({ length: 20 }, (_, id) => id);

@@ -1,8 +1,8 @@
 /** Two releases of a shop, as a module for `lts task-tracker`. A node id that begins with "new" runs the second. */
 import { z } from 'zod';
-import { durable, type Runners } from '../../../../services/task-tracker/index.js';
-import { jobType } from '../../../../services/task-tracker/job-type.js';
-import { Records } from '../../../harness/programs/records.js';
+import { durable, type Runners } from '../../../../services/task-tracker/index.ts';
+import { jobType } from '../../../../services/task-tracker/job-type.ts';
+import { Records } from '../../../harness/programs/records.ts';
 
 const isNew = process.argv[process.argv.indexOf('--node-id') + 1]?.startsWith('new') === true;
 const records = new Records(process.env['TEST_RECORDS'] ?? '', 'rolling');

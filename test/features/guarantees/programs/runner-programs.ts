@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
-import type { NewPart } from '../../../../services/task-tracker/index.js';
-import type { Programs } from '../../../harness/programs/program.js';
+import type { NewPart } from '../../../../services/task-tracker/index.ts';
+import type { Programs } from '../../../harness/programs/program.ts';
 
 const flats = ['north', 'south', 'west'];
 const partsFor = (type: string, ids: readonly string[]): NewPart[] =>

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { packageRoot } from '../../../../shared/package-root.js';
-import { eventually } from '../../../kit/eventually.js';
-import { loadLibrary, type Operator, type Program, type Programs } from '../../../harness/programs/program.js';
-import { Site } from '../../../harness/programs/site.js';
+import { packageRoot } from '../../../../shared/package-root.ts';
+import { eventually } from '../../../kit/eventually.ts';
+import { loadLibrary, type Operator, type Program, type Programs } from '../../../harness/programs/program.ts';
+import { Site } from '../../../harness/programs/site.ts';
 
 const runners = new URL('worker.js', import.meta.url);
 

@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { setImmediate } from 'node:timers/promises';
-import type { Runner, Runners } from '../../../../services/task-tracker/index.js';
-import { programs } from './all.js';
-import { loadLibrary } from '../../../harness/programs/program.js';
-import { Records } from '../../../harness/programs/records.js';
+import type { Runner, Runners } from '../../../../services/task-tracker/index.ts';
+import { programs } from './all.ts';
+import { loadLibrary } from '../../../harness/programs/program.ts';
+import { Records } from '../../../harness/programs/records.ts';
 
 const { TEST_RELEASE: root = '', TEST_RECORDS: folder = '' } = process.env;
 const library = await loadLibrary(root);

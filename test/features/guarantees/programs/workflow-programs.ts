@@ -1,6 +1,6 @@
-import type { JobInput } from '../../../../services/job-client/index.js';
-import type { Runner } from '../../../../services/task-tracker/index.js';
-import type { Application, Operator, Programs } from '../../../harness/programs/program.js';
+import type { JobInput } from '../../../../services/job-client/index.ts';
+import type { Runner } from '../../../../services/task-tracker/index.ts';
+import type { Application, Operator, Programs } from '../../../harness/programs/program.ts';
 
 type Step = NonNullable<JobInput['workflow']>['steps'][number];
 

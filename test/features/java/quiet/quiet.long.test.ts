@@ -4,11 +4,11 @@ import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { packageRoot } from '../../../../shared/package-root.js';
-import { lts } from '../../../kit/lts.js';
-import { blocksOf } from '../../../rules/blocks.js';
-import { Server } from '../../../harness/libraries/conformance/server.js';
-import { bootVersion, buildTimeoutMs, filesIn, javaProgram, maven } from '../../../harness/libraries/jars.js';
+import { packageRoot } from '../../../../shared/package-root.ts';
+import { lts } from '../../../kit/lts.ts';
+import { blocksOf } from '../../../rules/blocks.ts';
+import { Server } from '../../../harness/libraries/conformance/server.ts';
+import { bootVersion, buildTimeoutMs, filesIn, javaProgram, maven } from '../../../harness/libraries/jars.ts';
 
 /** Spring Boot 4.0 leaves the versions of protobuf and gRPC to the library. Later releases set their own. */
 const boots = ['4.0.8', '4.1.2', bootVersion];

@@ -2,11 +2,11 @@
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { packageRoot } from '../../../../shared/package-root.js';
-import { blocksOf } from '../../../rules/blocks.js';
-import { Server } from '../../../harness/libraries/conformance/server.js';
-import { Program } from '../../../harness/libraries/programs.js';
-import { buildTimeoutMs, javaProgram, maven, quickJvm } from '../../../harness/libraries/jars.js';
+import { packageRoot } from '../../../../shared/package-root.ts';
+import { blocksOf } from '../../../rules/blocks.ts';
+import { Server } from '../../../harness/libraries/conformance/server.ts';
+import { Program } from '../../../harness/libraries/programs.ts';
+import { buildTimeoutMs, javaProgram, maven, quickJvm } from '../../../harness/libraries/jars.ts';
 
 const server = new Server();
 const project = join(server.folder, 'shaded');

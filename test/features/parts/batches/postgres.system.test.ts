@@ -1,8 +1,8 @@
 import pg from 'pg';
 import { afterAll, beforeAll, it } from 'vitest';
-import { type Postgres, startPostgres } from '../../../kit/postgres.js';
-import { expectColumn, faults, nodeWorker } from './table.js';
-import { rows } from './rows.js';
+import { type Postgres, startPostgres } from '../../../kit/postgres.ts';
+import { expectColumn, faults, nodeWorker } from './table.ts';
+import { rows } from './rows.ts';
 
 let postgres: Postgres;
 beforeAll(async () => void (postgres = await startPostgres()));

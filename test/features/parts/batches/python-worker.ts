@@ -1,7 +1,7 @@
 import { join } from 'node:path';
-import { packageRoot } from '../../../../shared/package-root.js';
-import { python } from '../../../harness/libraries/programs.js';
-import type { Subject } from './table.js';
+import { packageRoot } from '../../../../shared/package-root.ts';
+import { python } from '../../../harness/libraries/programs.ts';
+import type { Subject } from './table.ts';
 
 export function pythonWorker(path: string): Subject['start'] {
   return ({ consoleUrl, folder }) => {

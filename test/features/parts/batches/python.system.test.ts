@@ -1,9 +1,9 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { packageRoot } from '../../../../shared/package-root.js';
-import { Site } from '../../../harness/programs/site.js';
-import { pythonWorker } from './python-worker.js';
-import { expectColumn, faults } from './table.js';
-import { rows as all } from './rows.js';
+import { packageRoot } from '../../../../shared/package-root.ts';
+import { Site } from '../../../harness/programs/site.ts';
+import { pythonWorker } from './python-worker.ts';
+import { expectColumn, faults } from './table.ts';
+import { rows as all } from './rows.ts';
 
 const { durable: _durable, ...rows } = all;
 const start = pythonWorker('test/features/parts/batches/styles.py');

@@ -1,5 +1,5 @@
 /** The styles of `runParts`, for the harness of `table.ts`. Each is right under every fault, without a warning. */
-import type { Row } from './table.js';
+import type { Row } from './table.ts';
 
 const total = ['total 3'];
 const receipts = ['receipt ann', 'receipt bob', 'receipt cy'];

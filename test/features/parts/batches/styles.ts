@@ -8,9 +8,9 @@ import {
   type Runner,
   type RunnerContext,
   type Runners,
-} from '../../../../services/task-tracker/index.js';
-import { Records } from '../../../harness/programs/records.js';
-import type { rows } from './rows.js';
+} from '../../../../services/task-tracker/index.ts';
+import { Records } from '../../../harness/programs/records.ts';
+import type { rows } from './rows.ts';
 
 type Item = { name: string; result: string };
 

@@ -3,9 +3,9 @@
  * The fault comes while the second charge runs.
  */
 import { expect, onTestFinished } from 'vitest';
-import { packageRoot } from '../../../../shared/package-root.js';
-import { eventually } from '../../../kit/eventually.js';
-import { Site } from '../../../harness/programs/site.js';
+import { packageRoot } from '../../../../shared/package-root.ts';
+import { eventually } from '../../../kit/eventually.ts';
+import { Site } from '../../../harness/programs/site.ts';
 
 export const faults = ['none', 'deployment', 'kill', 'retry'] as const;
 type Fault = (typeof faults)[number];

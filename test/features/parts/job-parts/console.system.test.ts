@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import type { Runner } from '../../../../services/task-tracker/index.js';
-import { open, shows, suite, useDeskPage } from '../../../harness/console/desk-page.js';
-import { eventually } from '../../../kit/eventually.js';
-import { Turnstile } from './shop.js';
+import type { Runner } from '../../../../services/task-tracker/index.ts';
+import { open, shows, suite, useDeskPage } from '../../../harness/console/desk-page.ts';
+import { eventually } from '../../../kit/eventually.ts';
+import { Turnstile } from './shop.ts';
 
 useDeskPage();
 

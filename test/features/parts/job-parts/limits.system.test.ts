@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
 import { z } from 'zod';
-import { runOnce } from '../../../../services/embedded/testing.js';
-import { durable, type JobPart, type NamedPart, type Runner } from '../../../../services/task-tracker/index.js';
-import { jobType } from '../../../../services/task-tracker/job-type.js';
-import { newId } from '../../../../shared/ids.js';
-import { partIdOf, partPrefixOf } from '../../../../shared/workflow/part-id.js';
-import { eventually } from '../../../kit/eventually.js';
-import { played } from '../../../kit/played.js';
-import { ended, failUnlessDone, job, task, Turnstile, warningsOf } from './shop.js';
+import { runOnce } from '../../../../services/embedded/testing.ts';
+import { durable, type JobPart, type NamedPart, type Runner } from '../../../../services/task-tracker/index.ts';
+import { jobType } from '../../../../services/task-tracker/job-type.ts';
+import { newId } from '../../../../shared/ids.ts';
+import { partIdOf, partPrefixOf } from '../../../../shared/workflow/part-id.ts';
+import { eventually } from '../../../kit/eventually.ts';
+import { played } from '../../../kit/played.ts';
+import { ended, failUnlessDone, job, task, Turnstile, warningsOf } from './shop.ts';
 
 const payload = z.object({ tenant: z.string(), to: z.string() });
 const mailIn = (group: string) =>

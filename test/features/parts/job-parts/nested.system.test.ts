@@ -1,8 +1,8 @@
 /** A part that is a job can have work below it, as a step can: parts of its own, or its job in another group. */
 import { expect, it } from 'vitest';
-import { type JobPart, Outcome, type Runner } from '../../../../services/task-tracker/index.js';
-import { Payouts, type RunnersOf, task } from '../../../harness/played/payouts.js';
-import { minuteMs } from '../../../harness/played/stage.js';
+import { type JobPart, Outcome, type Runner } from '../../../../services/task-tracker/index.ts';
+import { Payouts, type RunnersOf, task } from '../../../harness/played/payouts.ts';
+import { minuteMs } from '../../../harness/played/stage.ts';
 
 const partIn = (node_group: string, type: string): JobPart => ({ name: 'x', as_job: true, node_group, type });
 

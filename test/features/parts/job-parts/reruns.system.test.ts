@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
-import type { TestScheduler } from '../../../../services/embedded/testing.js';
-import { DoNotRetry, durable, type Runner } from '../../../../services/task-tracker/index.js';
-import { jobType } from '../../../../services/task-tracker/job-type.js';
-import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
-import { eventually } from '../../../kit/eventually.js';
-import { played } from '../../../kit/played.js';
-import { ended, failUnlessDone, job, repaired, Turnstile } from './shop.js';
+import type { TestScheduler } from '../../../../services/embedded/testing.ts';
+import { DoNotRetry, durable, type Runner } from '../../../../services/task-tracker/index.ts';
+import { jobType } from '../../../../services/task-tracker/job-type.ts';
+import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.ts';
+import { eventually } from '../../../kit/eventually.ts';
+import { played } from '../../../kit/played.ts';
+import { ended, failUnlessDone, job, repaired, Turnstile } from './shop.ts';
 
 interface Billing {
   lts: TestScheduler;

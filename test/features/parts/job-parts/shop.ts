@@ -1,9 +1,9 @@
 /** The tools that the tests of parts with their type's group and key share. */
-import type { TestScheduler } from '../../../../services/embedded/testing.js';
-import type { EndedParts } from '../../../../services/task-tracker/index.js';
-import { DoNotRetry } from '../../../../services/task-tracker/index.js';
-import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.js';
-import { eventually } from '../../../kit/eventually.js';
+import type { TestScheduler } from '../../../../services/embedded/testing.ts';
+import type { EndedParts } from '../../../../services/task-tracker/index.ts';
+import { DoNotRetry } from '../../../../services/task-tracker/index.ts';
+import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.ts';
+import { eventually } from '../../../kit/eventually.ts';
 
 export const task = { task_id: 'month', node_group: 'office' };
 export const job = { ...task, type: 'month' };

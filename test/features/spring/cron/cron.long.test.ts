@@ -3,10 +3,10 @@ import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { packageRoot } from '../../../../shared/package-root.js';
-import { cron, type CronDialect } from '../../../../shared/schedule/cron.js';
-import { buildTimeoutMs, compileJava, javaWith } from '../../../harness/libraries/jars.js';
-import { Program } from '../../../harness/libraries/programs.js';
+import { packageRoot } from '../../../../shared/package-root.ts';
+import { cron, type CronDialect } from '../../../../shared/schedule/cron.ts';
+import { buildTimeoutMs, compileJava, javaWith } from '../../../harness/libraries/jars.ts';
+import { Program } from '../../../harness/libraries/programs.ts';
 
 const classes = mkdtempSync(join(tmpdir(), 'lts-spring-cron-'));
 const words = (text: string): string[] => text.split(' ');

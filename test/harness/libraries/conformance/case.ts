@@ -1,5 +1,5 @@
-import type { ServerKind } from './server.js';
-import type { Stage } from './stage.js';
+import type { ServerKind } from './server.ts';
+import type { Stage } from './stage.ts';
 
 /** Optional features of a library. The head of `suite.ts` has the actions that belong to them. */
 export type Ability =

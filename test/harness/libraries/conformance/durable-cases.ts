@@ -2,11 +2,11 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { expect } from 'vitest';
-import type { NewJob } from '../../../../services/job-client/index.js';
-import { realNames } from '../../../kit/real-names.js';
-import type { Case } from './case.js';
-import type { Stage } from './stage.js';
-import type { Operation, StepOperation } from './step-script.js';
+import type { NewJob } from '../../../../services/job-client/index.ts';
+import { realNames } from '../../../kit/real-names.ts';
+import type { Case } from './case.ts';
+import type { Stage } from './stage.ts';
+import type { Operation, StepOperation } from './step-script.ts';
 
 const hour = 3_600_000;
 const step = (name: string, more: Partial<StepOperation> = {}): Operation => ({

@@ -1,8 +1,8 @@
 // Cases in which a proxy, the server, a runner or the worker's process fails. The slowest come first.
 import { expect } from 'vitest';
-import type { Case } from './case.js';
-import type { Fault } from './faulty-proxy.js';
-import type { Stage } from './stage.js';
+import type { Case } from './case.ts';
+import type { Fault } from './faulty-proxy.ts';
+import type { Stage } from './stage.ts';
 
 const shortLease = 5_000;
 /** A busy machine may lose attempts with a short lease. */

@@ -5,7 +5,7 @@ import type { AddressInfo, Server, Socket } from 'node:net';
 import type { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { status } from '@grpc/grpc-js';
-import { unaryMethods } from '../../../../shared/json-api/methods.js';
+import { unaryMethods } from '../../../../shared/json-api/methods.ts';
 
 /**
  * `drop` passes calls on and loses their replies, except that of the check which precedes them. `hang` never answers, and a

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
-import { systemPart } from '../../../kit/system-parts.js';
+import { systemPart } from '../../../kit/system-parts.ts';
 
 const firstAddress = '127.0.0.2';
 const serverAddress = '127.0.0.1';

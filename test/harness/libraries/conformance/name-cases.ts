@@ -1,9 +1,9 @@
 // Cases for the rule that a name is any text, and for a text that was cut in the middle of an emoji.
 import { expect } from 'vitest';
-import { batchOf } from '../../../../shared/workflow/batches.js';
-import { cutText, realNames } from '../../../kit/real-names.js';
-import type { Case } from './case.js';
-import type { Stage } from './stage.js';
+import { batchOf } from '../../../../shared/workflow/batches.ts';
+import { cutText, realNames } from '../../../kit/real-names.ts';
+import type { Case } from './case.ts';
+import type { Stage } from './stage.ts';
 
 const mendedText = cutText.toWellFormed();
 const nameLines = realNames.join('\n');

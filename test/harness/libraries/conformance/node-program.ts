@@ -2,7 +2,7 @@
 import { appendFileSync, existsSync, writeFileSync } from 'node:fs';
 import { json } from 'node:stream/consumers';
 import { z } from 'zod';
-import { JobClient, type NewJob } from '../../../../services/job-client/index.js';
+import { JobClient, type NewJob } from '../../../../services/job-client/index.ts';
 import {
   durable,
   Outcome,
@@ -10,12 +10,12 @@ import {
   type Runner,
   type RunnerContext,
   TaskTracker,
-} from '../../../../services/task-tracker/index.js';
-import { jobType } from '../../../../services/task-tracker/job-type.js';
-import type { LtsError } from '../../../../shared/errors/lts-error.js';
-import { systemClock } from '../../../../shared/time/clock.js';
-import { cutText } from '../../../kit/real-names.js';
-import { ScriptRun } from './node-steps.js';
+} from '../../../../services/task-tracker/index.ts';
+import { jobType } from '../../../../services/task-tracker/job-type.ts';
+import type { LtsError } from '../../../../shared/errors/lts-error.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
+import { cutText } from '../../../kit/real-names.ts';
+import { ScriptRun } from './node-steps.ts';
 
 type Options = {
   address: string;

@@ -5,9 +5,9 @@ import {
   type DurableContext,
   type EndedParts,
   StepFailed,
-} from '../../../../services/task-tracker/index.js';
-import { systemClock } from '../../../../shared/time/clock.js';
-import type { Operation, StepOperation } from './step-script.js';
+} from '../../../../services/task-tracker/index.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
+import type { Operation, StepOperation } from './step-script.ts';
 
 /** One attempt of a script. */
 export class ScriptRun {

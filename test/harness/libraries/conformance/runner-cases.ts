@@ -1,10 +1,10 @@
 // Cases in which network and server work.
 import { appendFileSync } from 'node:fs';
 import { expect } from 'vitest';
-import { type Runner, TaskTracker } from '../../../../services/task-tracker/index.js';
-import { cutMark, sizedMark } from '../../../../shared/text/truncated.js';
-import type { Case } from './case.js';
-import type { Stage } from './stage.js';
+import { type Runner, TaskTracker } from '../../../../services/task-tracker/index.ts';
+import { cutMark, sizedMark } from '../../../../shared/text/truncated.ts';
+import type { Case } from './case.ts';
+import type { Stage } from './stage.ts';
 
 const retry = { max_retry_times: 1, retry_policy: { delay: 1 } };
 const text = 'grüße 日本 🙂 "a"\\\n';

@@ -1,13 +1,13 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { JobClient } from '../../../../services/job-client/index.js';
-import { createAccess } from '../../../kit/access-folder.js';
-import { lts } from '../../../kit/lts.js';
-import { lastingPort } from '../../../kit/ports.js';
-import { ServiceProcess } from '../../../kit/service-process.js';
-import { buildRelease } from '../../../upgrade/build-release.js';
-import { HostName } from './host-name.js';
+import { JobClient } from '../../../../services/job-client/index.ts';
+import { createAccess } from '../../../kit/access-folder.ts';
+import { lts } from '../../../kit/lts.ts';
+import { lastingPort } from '../../../kit/ports.ts';
+import { ServiceProcess } from '../../../kit/service-process.ts';
+import { buildRelease } from '../../../upgrade/build-release.ts';
+import { HostName } from './host-name.ts';
 
 /**
  * `older` is release 0.25.0, which lacks the check of the protocol.

@@ -2,14 +2,14 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Instance, JobClient, NewJob } from '../../../../services/job-client/index.js';
-import { TaskTracker } from '../../../../services/task-tracker/index.js';
-import { systemClock } from '../../../../shared/time/clock.js';
-import { eventually } from '../../../kit/eventually.js';
-import type { Ability, Library, Setup } from './case.js';
-import { FaultyProxy } from './faulty-proxy.js';
-import { HostName } from './host-name.js';
-import type { Server } from './server.js';
+import type { Instance, JobClient, NewJob } from '../../../../services/job-client/index.ts';
+import { TaskTracker } from '../../../../services/task-tracker/index.ts';
+import { systemClock } from '../../../../shared/time/clock.ts';
+import { eventually } from '../../../kit/eventually.ts';
+import type { Ability, Library, Setup } from './case.ts';
+import { FaultyProxy } from './faulty-proxy.ts';
+import { HostName } from './host-name.ts';
+import type { Server } from './server.ts';
 
 /** One line of the effects file. */
 interface Effect {

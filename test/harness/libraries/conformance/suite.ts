@@ -64,15 +64,15 @@
  * is stored, and the worker takes a further job.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { sized } from '../../../kit/sized.js';
-import type { Case, Library } from './case.js';
-import { durableCases } from './durable-cases.js';
-import { faultCases } from './fault-cases.js';
-import { nameCases } from './name-cases.js';
-import { runnerCases } from './runner-cases.js';
-import { olderRelease, Server } from './server.js';
-import { Stage } from './stage.js';
-import { transportCases } from './transport-cases.js';
+import { sized } from '../../../kit/sized.ts';
+import type { Case, Library } from './case.ts';
+import { durableCases } from './durable-cases.ts';
+import { faultCases } from './fault-cases.ts';
+import { nameCases } from './name-cases.ts';
+import { runnerCases } from './runner-cases.ts';
+import { olderRelease, Server } from './server.ts';
+import { Stage } from './stage.ts';
+import { transportCases } from './transport-cases.ts';
 
 function applies({ needs = [], isLong, setup }: Case, { abilities, transport }: Library): boolean {
   if (isLong && sized(true, false)) return false;

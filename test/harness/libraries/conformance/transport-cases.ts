@@ -1,8 +1,8 @@
 // Cases about a library's connections: many waits, a lost host name, an older server, an oversized request, and a clean stop.
 import { expect } from 'vitest';
-import { sized } from '../../../kit/sized.js';
-import type { Case } from './case.js';
-import type { Stage } from './stage.js';
+import { sized } from '../../../kit/sized.ts';
+import type { Case } from './case.ts';
+import type { Stage } from './stage.ts';
 
 /** A gRPC connection has room for 256 calls. */
 const waitCount = sized(300, 2_000);

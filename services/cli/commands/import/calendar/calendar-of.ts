@@ -1,8 +1,8 @@
-import { formatRange, wholeDay } from '../../../../../shared/calendar/day-ranges.js';
-import { RuleSet } from '../../../../../shared/calendar/rule-set.js';
-import { dayMs, formatDate, toCivilDate, toDayNumber, weekdayOf } from '../../../../../shared/schedule/civil-date.js';
-import { titleOf } from '../entry.js';
-import type { CalendarEvent } from './calendar-event.js';
+import { formatRange, wholeDay } from '../../../../../shared/calendar/day-ranges.ts';
+import { RuleSet } from '../../../../../shared/calendar/rule-set.ts';
+import { dayMs, formatDate, toCivilDate, toDayNumber, weekdayOf } from '../../../../../shared/schedule/civil-date.ts';
+import { titleOf } from '../entry.ts';
+import type { CalendarEvent } from './calendar-event.ts';
 
 /** A rule of a calendar, as a file for `lts apply` has it. */
 export interface FileRule {

@@ -1,7 +1,7 @@
-import { quoted } from '../../../../../shared/errors/quoted.js';
-import { dayMs, parseDate, weekdayOf } from '../../../../../shared/schedule/civil-date.js';
-import { dayNames, monthNames } from '../../../../../shared/schedule/field-parser.js';
-import { UsageError } from '../../../usage-error.js';
+import { quoted } from '../../../../../shared/errors/quoted.ts';
+import { dayMs, parseDate, weekdayOf } from '../../../../../shared/schedule/civil-date.ts';
+import { dayNames, monthNames } from '../../../../../shared/schedule/field-parser.ts';
+import { UsageError } from '../../../usage-error.ts';
 
 /** Order of the day and the month in dates that end with the year. */
 export type DateOrder = 'dmy' | 'mdy';

@@ -1,9 +1,9 @@
-import { quoted } from '../../../../../shared/errors/quoted.js';
-import { type CsvDialect, type CsvRow, dialectOf, findCsvHeader } from '../../../job-input/csv-rows.js';
-import { UsageError } from '../../../usage-error.js';
-import type { ColumnRole } from '../options.js';
-import { isDate, parseFlag } from './csv-cells.js';
-import { isLabelName, isScopeName } from './unread-fields.js';
+import { quoted } from '../../../../../shared/errors/quoted.ts';
+import { type CsvDialect, type CsvRow, dialectOf, findCsvHeader } from '../../../job-input/csv-rows.ts';
+import { UsageError } from '../../../usage-error.ts';
+import type { ColumnRole } from '../options.ts';
+import { isDate, parseFlag } from './csv-cells.ts';
+import { isLabelName, isScopeName } from './unread-fields.ts';
 
 export type Role = ColumnRole | 'startTime' | 'endTime' | 'allDay';
 

@@ -1,10 +1,10 @@
-import { quoted } from '../../../../../shared/errors/quoted.js';
-import { dayMs } from '../../../../../shared/schedule/civil-date.js';
-import { type CsvRow, csvRows } from '../../../job-input/csv-rows.js';
-import { UsageError } from '../../../usage-error.js';
-import { type CalendarEvent, maxEvents } from './calendar-event.js';
-import { type DateOrder, dayOf, midnightSuffix, parseFlag, parseTime } from './csv-cells.js';
-import { findTable, type GivenRoles, type Role, rolesOf } from './csv-columns.js';
+import { quoted } from '../../../../../shared/errors/quoted.ts';
+import { dayMs } from '../../../../../shared/schedule/civil-date.ts';
+import { type CsvRow, csvRows } from '../../../job-input/csv-rows.ts';
+import { UsageError } from '../../../usage-error.ts';
+import { type CalendarEvent, maxEvents } from './calendar-event.ts';
+import { type DateOrder, dayOf, midnightSuffix, parseFlag, parseTime } from './csv-cells.ts';
+import { findTable, type GivenRoles, type Role, rolesOf } from './csv-columns.ts';
 
 const maxColumns = 200;
 

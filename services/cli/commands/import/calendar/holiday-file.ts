@@ -1,14 +1,14 @@
-import { readText, UnknownEncoding } from '../../../../../shared/text/read-text.js';
-import { rereadable } from '../../../job-input/lines.js';
-import { startOf } from '../../../job-input/csv-rows.js';
-import { readInput } from '../../../options/read-input.js';
-import { UsageError } from '../../../usage-error.js';
-import { withInputFile } from '../input-file.js';
-import type { CalendarEvent } from './calendar-event.js';
-import type { DateOrder } from './csv-cells.js';
-import type { GivenRoles } from './csv-columns.js';
-import { csvEvents } from './csv-events.js';
-import type { IcsOptions } from './ics-events.js';
+import { readText, UnknownEncoding } from '../../../../../shared/text/read-text.ts';
+import { rereadable } from '../../../job-input/lines.ts';
+import { startOf } from '../../../job-input/csv-rows.ts';
+import { readInput } from '../../../options/read-input.ts';
+import { UsageError } from '../../../usage-error.ts';
+import { withInputFile } from '../input-file.ts';
+import type { CalendarEvent } from './calendar-event.ts';
+import type { DateOrder } from './csv-cells.ts';
+import type { GivenRoles } from './csv-columns.ts';
+import { csvEvents } from './csv-events.ts';
+import type { IcsOptions } from './ics-events.ts';
 
 const maxIcsMiB = 16;
 const maxCsvMiB = 256;
@@ -35,7 +35,7 @@ export function readHolidayFile(file: string, options: ReadOptions): Promise<Hol
     const isIcs = /^\s*BEGIN:VCALENDAR/i.test(start.replaceAll('\0', ''));
     const bytes = readInput(path, isIcs ? maxIcsMiB : maxCsvMiB, 'export fewer years');
     if (isIcs) {
-      const { icsEvents, unfolded } = await import('./ics-events.js');
+      const { icsEvents, unfolded } = await import('./ics-events.ts');
       return { name, events: icsEvents(name, Buffer.from(decode(unfolded(bytes), name, options.encoding)), options) };
     }
     using copy = await rereadable(file, decode(bytes, name, options.encoding).replaceAll(/\r\n?/g, '\n'));

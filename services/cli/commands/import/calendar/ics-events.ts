@@ -1,15 +1,15 @@
 import { isUtf8 } from 'node:buffer';
 import { runInNewContext } from 'node:vm';
 import ICAL from 'ical.js';
-import { messageOf } from '../../../../../shared/errors/lts-error.js';
-import { quoted } from '../../../../../shared/errors/quoted.js';
-import { dayMs, formatDate, parseDate, toCivilDate, toDayNumber } from '../../../../../shared/schedule/civil-date.js';
-import { zoneOf } from '../../../../../shared/schedule/zone.js';
-import { readText } from '../../../../../shared/text/read-text.js';
-import { UsageError } from '../../../usage-error.js';
-import { ianaName } from '../entry.js';
-import { appleDayProperty, type CalendarEvent, maxEvents } from './calendar-event.js';
-import { daysByPeriod, hasPosition } from './rule-days.js';
+import { messageOf } from '../../../../../shared/errors/lts-error.ts';
+import { quoted } from '../../../../../shared/errors/quoted.ts';
+import { dayMs, formatDate, parseDate, toCivilDate, toDayNumber } from '../../../../../shared/schedule/civil-date.ts';
+import { zoneOf } from '../../../../../shared/schedule/zone.ts';
+import { readText } from '../../../../../shared/text/read-text.ts';
+import { UsageError } from '../../../usage-error.ts';
+import { ianaName } from '../entry.ts';
+import { appleDayProperty, type CalendarEvent, maxEvents } from './calendar-event.ts';
+import { daysByPeriod, hasPosition } from './rule-days.ts';
 
 export interface IcsOptions {
   /** Zone into which times are converted. Default: that of the file for times in UTC; others stay as they are. */

@@ -1,20 +1,20 @@
-import { kindNamed } from '../../../../../shared/catalog/kinds.js';
-import type { ValuesOf } from '../../../../../shared/config/settings.js';
-import { LtsError } from '../../../../../shared/errors/lts-error.js';
-import { quoted } from '../../../../../shared/errors/quoted.js';
-import { dayMs, formatDate, lastYear, toCivilDate } from '../../../../../shared/schedule/civil-date.js';
-import { systemClock } from '../../../../../shared/time/clock.js';
-import type { ClientHandler } from '../../../command.js';
-import { formatRows } from '../../../output/columns.js';
-import type { Output } from '../../../output/output.js';
-import { UsageError } from '../../../usage-error.js';
-import { fromFileForm } from '../../catalog/file-form.js';
-import { yamlOf } from '../../../../../shared/definitions/yaml-text.js';
-import { titleOf, zoneOption } from '../entry.js';
-import type { importCalendarOptions } from '../options.js';
-import { closedBy, closedWeekdays, type FileRule, lastYearOf, rulesOf } from './calendar-of.js';
-import { type HolidayFile, readHolidayFile } from './holiday-file.js';
-import { type DecidedEvent, Selection } from './selection.js';
+import { kindNamed } from '../../../../../shared/catalog/kinds.ts';
+import type { ValuesOf } from '../../../../../shared/config/settings.ts';
+import { LtsError } from '../../../../../shared/errors/lts-error.ts';
+import { quoted } from '../../../../../shared/errors/quoted.ts';
+import { dayMs, formatDate, lastYear, toCivilDate } from '../../../../../shared/schedule/civil-date.ts';
+import { systemClock } from '../../../../../shared/time/clock.ts';
+import type { ClientHandler } from '../../../command.ts';
+import { formatRows } from '../../../output/columns.ts';
+import type { Output } from '../../../output/output.ts';
+import { UsageError } from '../../../usage-error.ts';
+import { fromFileForm } from '../../catalog/file-form.ts';
+import { yamlOf } from '../../../../../shared/definitions/yaml-text.ts';
+import { titleOf, zoneOption } from '../entry.ts';
+import type { importCalendarOptions } from '../options.ts';
+import { closedBy, closedWeekdays, type FileRule, lastYearOf, rulesOf } from './calendar-of.ts';
+import { type HolidayFile, readHolidayFile } from './holiday-file.ts';
+import { type DecidedEvent, Selection } from './selection.ts';
 
 type Options = ValuesOf<typeof importCalendarOptions>;
 

@@ -4,7 +4,7 @@ import {
   toCivilDate,
   toDayNumber,
   weekdayOf,
-} from '../../../../../shared/schedule/civil-date.js';
+} from '../../../../../shared/schedule/civil-date.ts';
 
 /*
  * The days of a recurrence rule of RFC 5545, found by testing each day. The iterator of ical.js is not used, because it

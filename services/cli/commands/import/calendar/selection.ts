@@ -1,11 +1,11 @@
-import { messageOf } from '../../../../../shared/errors/lts-error.js';
-import { quoted } from '../../../../../shared/errors/quoted.js';
-import { UsageError } from '../../../usage-error.js';
-import type { ColumnRole } from '../options.js';
-import { appleDayProperty, type CalendarEvent } from './calendar-event.js';
-import type { GivenRoles } from './csv-columns.js';
-import type { HolidayFile } from './holiday-file.js';
-import { columnDoubt, propertyDoubt } from './unread-fields.js';
+import { messageOf } from '../../../../../shared/errors/lts-error.ts';
+import { quoted } from '../../../../../shared/errors/quoted.ts';
+import { UsageError } from '../../../usage-error.ts';
+import type { ColumnRole } from '../options.ts';
+import { appleDayProperty, type CalendarEvent } from './calendar-event.ts';
+import type { GivenRoles } from './csv-columns.ts';
+import type { HolidayFile } from './holiday-file.ts';
+import { columnDoubt, propertyDoubt } from './unread-fields.ts';
 
 export interface SelectionOptions {
   match: string | undefined;

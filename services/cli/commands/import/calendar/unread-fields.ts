@@ -1,7 +1,7 @@
-import { quoted } from '../../../../../shared/errors/quoted.js';
-import { dayMs, toCivilDate, weekdayOf } from '../../../../../shared/schedule/civil-date.js';
-import type { CalendarEvent } from './calendar-event.js';
-import { isDate, parseFlag, possibleDays } from './csv-cells.js';
+import { quoted } from '../../../../../shared/errors/quoted.ts';
+import { dayMs, toCivilDate, weekdayOf } from '../../../../../shared/schedule/civil-date.ts';
+import type { CalendarEvent } from './calendar-event.ts';
+import { isDate, parseFlag, possibleDays } from './csv-cells.ts';
 
 /*
  * Checks of the columns and properties that the importer does not read. The meaning of a column is not known, so one

@@ -1,10 +1,10 @@
 import { basename } from 'node:path';
-import { csvRows, findCsvHeader, startOf } from '../../../job-input/csv-rows.js';
-import { readChunks } from '../../../job-input/lines.js';
-import { UsageError } from '../../../usage-error.js';
-import { withInputFile } from '../input-file.js';
-import { readSqlDump } from './sql-dump.js';
-import { describeTable, hasColumns, otherTables, Tables, type TableSpec } from './tables.js';
+import { csvRows, findCsvHeader, startOf } from '../../../job-input/csv-rows.ts';
+import { readChunks } from '../../../job-input/lines.ts';
+import { UsageError } from '../../../usage-error.ts';
+import { withInputFile } from '../input-file.ts';
+import { readSqlDump } from './sql-dump.ts';
+import { describeTable, hasColumns, otherTables, Tables, type TableSpec } from './tables.ts';
 
 const sqlSigns = /^\s*(--|\/\*|(create|insert|replace)\s)/im;
 

@@ -1,7 +1,7 @@
-import { maxRecordBytes } from '../../../job-input/lines.js';
-import { UsageError } from '../../../usage-error.js';
-import { cutOff, type SqlToken, SqlTokenizer, unquoted } from './sql-tokens.js';
-import type { Tables, Unreadable } from './tables.js';
+import { maxRecordBytes } from '../../../job-input/lines.ts';
+import { UsageError } from '../../../usage-error.ts';
+import { cutOff, type SqlToken, SqlTokenizer, unquoted } from './sql-tokens.ts';
+import type { Tables, Unreadable } from './tables.ts';
 
 /** A part of the parser. `yield` gives it the next token that is no comment. */
 type Parser<T = void> = Generator<void, T, SqlToken>;

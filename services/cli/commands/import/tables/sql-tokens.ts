@@ -1,5 +1,5 @@
-import { maxRecordBytes } from '../../../job-input/lines.js';
-import { UsageError } from '../../../usage-error.js';
+import { maxRecordBytes } from '../../../job-input/lines.ts';
+import { UsageError } from '../../../usage-error.ts';
 
 /** A token of MySQL's SQL. `bytes` include its quotes or comment marks, and are a view of the chunk that was read. */
 export interface SqlToken {

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
-import { quoted } from '../../../../../shared/errors/quoted.js';
-import { UsageError } from '../../../usage-error.js';
+import { quoted } from '../../../../../shared/errors/quoted.ts';
+import { UsageError } from '../../../usage-error.ts';
 
 /** A table that an importer reads. Names are in lower case. */
 export interface TableSpec {

@@ -1,4 +1,4 @@
-import type { enPolicies } from './en.js';
+import type { enPolicies } from './en.ts';
 
 /** Simplified Chinese texts for the policies of a job. */
 export const zhPolicies = {

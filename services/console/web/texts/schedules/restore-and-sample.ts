@@ -1,4 +1,4 @@
-import { preferences } from '../../state/preferences.js';
+import { preferences } from '../../state/preferences.ts';
 
 const en = {
   restore: 'Restore',

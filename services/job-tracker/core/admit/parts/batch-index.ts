@@ -2,16 +2,16 @@
  * The batches of a run, in the owner's memory. The store has no index of them, so the parts of the run and of the runs
  * that it repeats are read once for each attempt. Later parts are entered as they are committed.
  */
-import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.js';
-import { batchOf } from '../../../../../shared/workflow/batches.js';
-import type { Execution } from '../../queue/owned-groups.js';
-import { partOutlines } from '../../queue/part-pages.js';
-import type { ObstacleStore } from '../../history/done-work.js';
-import { withRepeated } from '../../../store/find-runs.js';
-import type { PartOutline } from '../../../store/status-store.js';
-import type { Admit } from '../../../store/transitions.js';
-import { requireKeptChain } from '../../history/deleted-runs.js';
-import { namesOf } from '../../../store/task-key.js';
+import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.ts';
+import { batchOf } from '../../../../../shared/workflow/batches.ts';
+import type { Execution } from '../../queue/owned-groups.ts';
+import { partOutlines } from '../../queue/part-pages.ts';
+import type { ObstacleStore } from '../../history/done-work.ts';
+import { withRepeated } from '../../../store/find-runs.ts';
+import type { PartOutline } from '../../../store/status-store.ts';
+import type { Admit } from '../../../store/transitions.ts';
+import { requireKeptChain } from '../../history/deleted-runs.ts';
+import { namesOf } from '../../../store/task-key.ts';
 
 /** A name within a run. */
 export interface Member {

@@ -1,17 +1,17 @@
 /* The admission of parts of a batch, which their name alone identifies. */
-import { LtsError } from '../../../../../shared/errors/lts-error.js';
-import type { Parent__Output } from '../../../../../shared/grpc/generated/lts/v1/Parent.js';
-import type { SubmitResult } from '../../../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { batchOf, isJobPart, unnamedOrigin } from '../../../../../shared/workflow/batches.js';
-import { requireSameBatch } from '../../queue/find-part.js';
-import type { Execution } from '../../queue/owned-groups.js';
-import type { ObstacleStore } from '../../history/done-work.js';
-import { placeOf } from '../../history/part-positions.js';
-import { ownsParts } from '../../queue/running-parts.js';
-import type { InstanceRow } from '../../../store/status-store.js';
-import { namesOf } from '../../../store/task-key.js';
-import type { Admit } from '../../../store/transitions.js';
-import { batchIndexOf } from './batch-index.js';
+import { LtsError } from '../../../../../shared/errors/lts-error.ts';
+import type { Parent__Output } from '../../../../../shared/grpc/generated/lts/v1/Parent.ts';
+import type { SubmitResult } from '../../../../../shared/grpc/generated/lts/v1/SubmitResult.ts';
+import { batchOf, isJobPart, unnamedOrigin } from '../../../../../shared/workflow/batches.ts';
+import { requireSameBatch } from '../../queue/find-part.ts';
+import type { Execution } from '../../queue/owned-groups.ts';
+import type { ObstacleStore } from '../../history/done-work.ts';
+import { placeOf } from '../../history/part-positions.ts';
+import { ownsParts } from '../../queue/running-parts.ts';
+import type { InstanceRow } from '../../../store/status-store.ts';
+import { namesOf } from '../../../store/task-key.ts';
+import type { Admit } from '../../../store/transitions.ts';
+import { batchIndexOf } from './batch-index.ts';
 
 /** Gives a part of a part the origin of its adder. Throws INVALID_ARGUMENT if it would be in a batch without a name. */
 export function inheritOrigin(parent: Parent__Output, adder: Execution | undefined): void {

@@ -2,11 +2,11 @@
  * Chooses the ids of parts whose names are numbers with leading zeros. Trackers up to 0.24.0 give such a part the id of the
  * plain number. The part must keep that id where it is stored already. Otherwise it would be stored twice, and run twice.
  */
-import type { Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.js';
-import { olderPartIdOf, paddedForm, partIdOf } from '../../../../../shared/workflow/part-id.js';
-import type { Execution, OwnedGroups } from '../../queue/owned-groups.js';
-import type { WithStatus } from '../../../store/status-store.js';
-import { isInBatchOfPart, runIdOf } from './to-part.js';
+import type { Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { olderPartIdOf, paddedForm, partIdOf } from '../../../../../shared/workflow/part-id.ts';
+import type { Execution, OwnedGroups } from '../../queue/owned-groups.ts';
+import type { WithStatus } from '../../../store/status-store.ts';
+import { isInBatchOfPart, runIdOf } from './to-part.ts';
 
 interface PaddedPartDeps {
   groups: Pick<OwnedGroups, 'executions'>;

@@ -1,7 +1,7 @@
-import type { PartCounts } from '../../../../../shared/grpc/generated/lts/v1/PartCounts.js';
-import { knownIndexOf } from './batch-index.js';
-import type { OwnedGroups } from '../../queue/owned-groups.js';
-import type { WithStatus } from '../../../store/status-store.js';
+import type { PartCounts } from '../../../../../shared/grpc/generated/lts/v1/PartCounts.ts';
+import { knownIndexOf } from './batch-index.ts';
+import type { OwnedGroups } from '../../queue/owned-groups.ts';
+import type { WithStatus } from '../../../store/status-store.ts';
 
 /** Counts the parts of a run, with those that its worker still holds back. Undefined if it has none. */
 export async function partCountsOf(

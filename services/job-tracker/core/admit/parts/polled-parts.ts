@@ -1,15 +1,15 @@
-import { fixedPeriodOf } from '../../../../../shared/calendar/data-period.js';
-import { LtsError } from '../../../../../shared/errors/lts-error.js';
-import { decodeJob, encodeJob } from '../../../../../shared/grpc/codecs/job-codec.js';
-import type { Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { RootRun } from '../../../../../shared/grpc/generated/lts/v1/RootRun.js';
-import { isSchedule } from '../../../../../shared/job/check-schedule.js';
-import { isJobPart } from '../../../../../shared/workflow/batches.js';
-import { rootForJobs, rootForPlainParts } from '../../../../../shared/workflow/passed-root.js';
-import { leaseMsOf } from '../../dispatch/polling/poll-incarnation.js';
-import type { Execution, OwnedGroups } from '../../queue/owned-groups.js';
-import { ownsParts } from '../../queue/running-parts.js';
-import type { WithStatus } from '../../../store/status-store.js';
+import { fixedPeriodOf } from '../../../../../shared/calendar/data-period.ts';
+import { LtsError } from '../../../../../shared/errors/lts-error.ts';
+import { decodeJob, encodeJob } from '../../../../../shared/grpc/codecs/job-codec.ts';
+import type { Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { RootRun } from '../../../../../shared/grpc/generated/lts/v1/RootRun.ts';
+import { isSchedule } from '../../../../../shared/job/check-schedule.ts';
+import { isJobPart } from '../../../../../shared/workflow/batches.ts';
+import { rootForJobs, rootForPlainParts } from '../../../../../shared/workflow/passed-root.ts';
+import { leaseMsOf } from '../../dispatch/polling/poll-incarnation.ts';
+import type { Execution, OwnedGroups } from '../../queue/owned-groups.ts';
+import { ownsParts } from '../../queue/running-parts.ts';
+import type { WithStatus } from '../../../store/status-store.ts';
 
 type Inherited = Pick<Job__Output, 'limit_key' | 'repeats'> & {
   root: RootRun;

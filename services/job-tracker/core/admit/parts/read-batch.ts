@@ -1,25 +1,25 @@
 /* Serves ReadBatch: completes a batch from the runs that its run repeats, finds its end, and lists its results. */
-import { LtsError } from '../../../../../shared/errors/lts-error.js';
-import type { Reason } from '../../../../../shared/errors/reasons.js';
-import { asRepeated, encodeJob, readGivenFields } from '../../../../../shared/grpc/codecs/job-codec.js';
-import type { Parent } from '../../../../../shared/grpc/generated/lts/v1/Parent.js';
-import type { ReadBatchRequest__Output } from '../../../../../shared/grpc/generated/lts/v1/ReadBatchRequest.js';
-import type { ReadBatchResponse } from '../../../../../shared/grpc/generated/lts/v1/ReadBatchResponse.js';
-import { isId } from '../../../../../shared/ids.js';
-import { refuse, whole } from '../../../../../shared/job/field-checks.js';
-import { groupCheck } from '../../../../../shared/job/job-names.js';
-import { nameCheck } from '../../../../../shared/job/names/name-rule.js';
-import { earlierRunGone } from '../../../../../shared/job/repeats.js';
-import { liveStates } from '../../../../../shared/job/run-states.js';
-import { isTruncated } from '../../../../../shared/text/truncated.js';
-import { maxParallelParts, originOfBatch } from '../../../../../shared/workflow/batches.js';
-import type { Ownership } from '../../ownership/ownership.js';
-import type { Execution, OwnedGroups } from '../../queue/owned-groups.js';
-import type { ObstacleStore } from '../../history/done-work.js';
-import type { WithStatus } from '../../../store/status-store.js';
-import type { Admission } from '../admission.js';
-import { type Batch, batchIndexOf, type Member } from './batch-index.js';
-import { RefusedWork } from '../../history/refused-work.js';
+import { LtsError } from '../../../../../shared/errors/lts-error.ts';
+import type { Reason } from '../../../../../shared/errors/reasons.ts';
+import { asRepeated, encodeJob, readGivenFields } from '../../../../../shared/grpc/codecs/job-codec.ts';
+import type { Parent } from '../../../../../shared/grpc/generated/lts/v1/Parent.ts';
+import type { ReadBatchRequest__Output } from '../../../../../shared/grpc/generated/lts/v1/ReadBatchRequest.ts';
+import type { ReadBatchResponse } from '../../../../../shared/grpc/generated/lts/v1/ReadBatchResponse.ts';
+import { isId } from '../../../../../shared/ids.ts';
+import { refuse, whole } from '../../../../../shared/job/field-checks.ts';
+import { groupCheck } from '../../../../../shared/job/job-names.ts';
+import { nameCheck } from '../../../../../shared/job/names/name-rule.ts';
+import { earlierRunGone } from '../../../../../shared/job/repeats.ts';
+import { liveStates } from '../../../../../shared/job/run-states.ts';
+import { isTruncated } from '../../../../../shared/text/truncated.ts';
+import { maxParallelParts, originOfBatch } from '../../../../../shared/workflow/batches.ts';
+import type { Ownership } from '../../ownership/ownership.ts';
+import type { Execution, OwnedGroups } from '../../queue/owned-groups.ts';
+import type { ObstacleStore } from '../../history/done-work.ts';
+import type { WithStatus } from '../../../store/status-store.ts';
+import type { Admission } from '../admission.ts';
+import { type Batch, batchIndexOf, type Member } from './batch-index.ts';
+import { RefusedWork } from '../../history/refused-work.ts';
 
 export interface BatchDeps {
   store: ObstacleStore & WithStatus<'findInstances'>;

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import type { Job } from '../../../../../shared/grpc/generated/lts/v1/Job.js';
-import { decodeJob, encodeJob } from '../../../../../shared/grpc/codecs/job-codec.js';
-import { newId } from '../../../../../shared/ids.js';
-import { readJob } from '../../../../../shared/job/read-job.js';
-import type { Execution, OwnedGroups } from '../../queue/owned-groups.js';
-import type { Admit } from '../../../store/transitions.js';
-import { toPart } from './to-part.js';
+import type { Job } from '../../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { decodeJob, encodeJob } from '../../../../../shared/grpc/codecs/job-codec.ts';
+import { newId } from '../../../../../shared/ids.ts';
+import { readJob } from '../../../../../shared/job/read-job.ts';
+import type { Execution, OwnedGroups } from '../../queue/owned-groups.ts';
+import type { Admit } from '../../../store/transitions.ts';
+import { toPart } from './to-part.ts';
 
 const runId = newId();
 const run = {

@@ -1,18 +1,18 @@
-import { invalidField, LtsError } from '../../../../../shared/errors/lts-error.js';
-import type { Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.js';
-import { asPartOf, decodeJob } from '../../../../../shared/grpc/codecs/job-codec.js';
-import { leaseMsOf } from '../../dispatch/polling/poll-incarnation.js';
-import { requireConfirmed } from '../../dispatch/require-confirmed.js';
-import type { Execution, OwnedGroups } from '../../queue/owned-groups.js';
-import { ownsParts } from '../../queue/running-parts.js';
-import type { RunPolicy } from '../../../store/queue-rows.js';
-import type { Admit } from '../../../store/transitions.js';
-import { partKey } from '../../../store/task-key.js';
-import { batchOf, isJobPart } from '../../../../../shared/workflow/batches.js';
-import { hashedPartIdOf, partIdOf } from '../../../../../shared/workflow/part-id.js';
-import { toAdmit } from '../to-admit.js';
-import { stepKeyOf } from '../../../store/key-store.js';
-import { forEachOfRun } from '../../../../../shared/workflow/step-items.js';
+import { invalidField, LtsError } from '../../../../../shared/errors/lts-error.ts';
+import type { Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { asPartOf, decodeJob } from '../../../../../shared/grpc/codecs/job-codec.ts';
+import { leaseMsOf } from '../../dispatch/polling/poll-incarnation.ts';
+import { requireConfirmed } from '../../dispatch/require-confirmed.ts';
+import type { Execution, OwnedGroups } from '../../queue/owned-groups.ts';
+import { ownsParts } from '../../queue/running-parts.ts';
+import type { RunPolicy } from '../../../store/queue-rows.ts';
+import type { Admit } from '../../../store/transitions.ts';
+import { partKey } from '../../../store/task-key.ts';
+import { batchOf, isJobPart } from '../../../../../shared/workflow/batches.ts';
+import { hashedPartIdOf, partIdOf } from '../../../../../shared/workflow/part-id.ts';
+import { toAdmit } from '../to-admit.ts';
+import { stepKeyOf } from '../../../store/key-store.ts';
+import { forEachOfRun } from '../../../../../shared/workflow/step-items.ts';
 
 /** Priorities have 32 bits. */
 const firstPriority = -(2 ** 31);

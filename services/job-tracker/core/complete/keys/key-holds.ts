@@ -1,15 +1,15 @@
-import type { Clock, Timer } from '../../../../../shared/time/clock.js';
-import type { PartitionListener } from '../../ownership/ownership-ports.js';
-import type { CommitPipeline } from '../../queue/commit-pipeline.js';
-import type { OwnedGroups } from '../../queue/owned-groups.js';
-import { partPages } from '../../queue/part-pages.js';
-import { jobOfProxy } from '../../queue/proxies.js';
-import { ownsParts } from '../../queue/running-parts.js';
-import type { FreeKey, KeyHold } from '../../../store/key-store.js';
-import type { InstanceRow, WithStatus } from '../../../store/status-store.js';
-import type { CancelledRunDeps } from '../cancelled-runs.js';
-import { LiveHolds } from './live-holds.js';
-import type { RunParts } from '../run-parts.js';
+import type { Clock, Timer } from '../../../../../shared/time/clock.ts';
+import type { PartitionListener } from '../../ownership/ownership-ports.ts';
+import type { CommitPipeline } from '../../queue/commit-pipeline.ts';
+import type { OwnedGroups } from '../../queue/owned-groups.ts';
+import { partPages } from '../../queue/part-pages.ts';
+import { jobOfProxy } from '../../queue/proxies.ts';
+import { ownsParts } from '../../queue/running-parts.ts';
+import type { FreeKey, KeyHold } from '../../../store/key-store.ts';
+import type { InstanceRow, WithStatus } from '../../../store/status-store.ts';
+import type { CancelledRunDeps } from '../cancelled-runs.ts';
+import { LiveHolds } from './live-holds.ts';
+import type { RunParts } from '../run-parts.ts';
 
 export interface KeyHoldDeps extends CancelledRunDeps {
   store: WithStatus<'findInstance' | 'listByIds' | 'listKeyHolds'>;

@@ -1,10 +1,10 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import { newId } from '../../../../../shared/ids.js';
-import { partIdOf } from '../../../../../shared/workflow/part-id.js';
-import type { Execution } from '../../queue/owned-groups.js';
-import { RunningParts } from '../../queue/running-parts.js';
-import { LiveHolds } from './live-holds.js';
+import { newId } from '../../../../../shared/ids.ts';
+import { partIdOf } from '../../../../../shared/workflow/part-id.ts';
+import type { Execution } from '../../queue/owned-groups.ts';
+import { RunningParts } from '../../queue/running-parts.ts';
+import { LiveHolds } from './live-holds.ts';
 
 const hold = { nodeGroup: 'shop', key: 'customer', id: newId() };
 

@@ -1,6 +1,6 @@
-import { partPrefixOf, prefixOf } from '../../../../../shared/workflow/part-id.js';
-import type { OwnedGroups } from '../../queue/owned-groups.js';
-import type { KeyHold } from '../../../store/key-store.js';
+import { partPrefixOf, prefixOf } from '../../../../../shared/workflow/part-id.ts';
+import type { OwnedGroups } from '../../queue/owned-groups.ts';
+import type { KeyHold } from '../../../store/key-store.ts';
 
 type Groups = Pick<OwnedGroups, 'partitionOf' | 'executions' | 'runningParts'>;
 

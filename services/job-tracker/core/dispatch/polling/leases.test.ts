@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { systemClock } from '../../../../../shared/time/clock.js';
-import { Leases } from './leases.js';
+import { systemClock } from '../../../../../shared/time/clock.ts';
+import { Leases } from './leases.ts';
 
 it('renews a lease after the time limit, so that no retry starts beside code that is still stopping', () => {
   const now = systemClock.monotonic();

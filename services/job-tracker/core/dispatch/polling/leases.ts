@@ -1,6 +1,6 @@
-import type { Clock } from '../../../../../shared/time/clock.js';
-import type { Execution } from '../../queue/owned-groups.js';
-import { leaseMsOf } from './poll-incarnation.js';
+import type { Clock } from '../../../../../shared/time/clock.ts';
+import type { Execution } from '../../queue/owned-groups.ts';
+import { leaseMsOf } from './poll-incarnation.ts';
 
 /** The lease of an attempt. Times are monotonic milliseconds. */
 export interface Lease {

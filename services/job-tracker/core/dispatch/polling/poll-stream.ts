@@ -1,5 +1,5 @@
-import type { Clock, Timer } from '../../../../../shared/time/clock.js';
-import { type RawTask, type RawWorkResponse, type SessionStream, sizeOf, WorkerSession } from '../worker-session.js';
+import type { Clock, Timer } from '../../../../../shared/time/clock.ts';
+import { type RawTask, type RawWorkResponse, type SessionStream, sizeOf, WorkerSession } from '../worker-session.ts';
 
 /** Maximum size of the tasks of one reply. */
 const maxReplyBytes = 4 * 1024 * 1024;

@@ -1,17 +1,17 @@
-import { fixedPeriodOf } from '../../../../../shared/calendar/data-period.js';
-import { LtsError } from '../../../../../shared/errors/lts-error.js';
-import { decodeJob, encodeJob, readGivenFields } from '../../../../../shared/grpc/codecs/job-codec.js';
-import type { LeaveGroupRequest__Output } from '../../../../../shared/grpc/generated/lts/v1/LeaveGroupRequest.js';
-import type { TakeTasksRequest__Output } from '../../../../../shared/grpc/generated/lts/v1/TakeTasksRequest.js';
-import type { Logger } from '../../../../../shared/log/logger.js';
-import { type Clock, realMonotonic } from '../../../../../shared/time/clock.js';
-import type { Execution, OwnedGroups } from '../../queue/owned-groups.js';
-import type { Leases } from './leases.js';
-import { pollIncarnation } from './poll-incarnation.js';
-import { PollStream } from './poll-stream.js';
-import type { Worker } from '../worker.js';
-import type { WorkerDirectory } from '../worker-directory.js';
-import type { RawTask } from '../worker-session.js';
+import { fixedPeriodOf } from '../../../../../shared/calendar/data-period.ts';
+import { LtsError } from '../../../../../shared/errors/lts-error.ts';
+import { decodeJob, encodeJob, readGivenFields } from '../../../../../shared/grpc/codecs/job-codec.ts';
+import type { LeaveGroupRequest__Output } from '../../../../../shared/grpc/generated/lts/v1/LeaveGroupRequest.ts';
+import type { TakeTasksRequest__Output } from '../../../../../shared/grpc/generated/lts/v1/TakeTasksRequest.ts';
+import type { Logger } from '../../../../../shared/log/logger.ts';
+import { type Clock, realMonotonic } from '../../../../../shared/time/clock.ts';
+import type { Execution, OwnedGroups } from '../../queue/owned-groups.ts';
+import type { Leases } from './leases.ts';
+import { pollIncarnation } from './poll-incarnation.ts';
+import { PollStream } from './poll-stream.ts';
+import type { Worker } from '../worker.ts';
+import type { WorkerDirectory } from '../worker-directory.ts';
+import type { RawTask } from '../worker-session.ts';
 
 /** A checked poll, with all defaults filled in. */
 export type PollRequest = Omit<TakeTasksRequest__Output, 'wait' | '_wait'> & { wait: number };

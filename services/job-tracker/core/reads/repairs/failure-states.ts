@@ -6,18 +6,18 @@
  * has no state until the work is repaired. A rerun that was cancelled changes nothing.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.js';
-import type { Instance } from '../../../../../shared/grpc/generated/lts/v1/Instance.js';
-import { maxRepeats } from '../../../../../shared/job/repeats.js';
-import type { FailureState } from '../../../../../shared/job/run-states.js';
-import { runNamedIn } from '../../../../../shared/workflow/step-elsewhere.js';
-import { newestRuns } from '../../../store/find-runs.js';
-import { isFinal } from '../../../store/instance-state.js';
-import { rerunIdOf } from '../../../store/rerun-id.js';
-import type { InstanceRow, KnownState, WithStatus } from '../../../store/status-store.js';
-import { outermostRunOf } from '../enclosing-run.js';
-import { hasFailed } from '../failure-cause.js';
-import { type RunWithPeriod, withListedPeriods } from './listed-periods.js';
+import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.ts';
+import type { Instance } from '../../../../../shared/grpc/generated/lts/v1/Instance.ts';
+import { maxRepeats } from '../../../../../shared/job/repeats.ts';
+import type { FailureState } from '../../../../../shared/job/run-states.ts';
+import { runNamedIn } from '../../../../../shared/workflow/step-elsewhere.ts';
+import { newestRuns } from '../../../store/find-runs.ts';
+import { isFinal } from '../../../store/instance-state.ts';
+import { rerunIdOf } from '../../../store/rerun-id.ts';
+import type { InstanceRow, KnownState, WithStatus } from '../../../store/status-store.ts';
+import { outermostRunOf } from '../enclosing-run.ts';
+import { hasFailed } from '../failure-cause.ts';
+import { type RunWithPeriod, withListedPeriods } from './listed-periods.ts';
 
 export type RepairStore = WithStatus<'findStates' | 'findInstance' | 'findJobs' | 'listInstances'>;
 

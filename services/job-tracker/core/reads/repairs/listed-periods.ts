@@ -1,7 +1,7 @@
 import type { LRUCache } from 'lru-cache';
-import { lruCache } from '../../../../../shared/lru-cache.js';
-import { type RunPeriod, withPeriods } from '../run-periods.js';
-import type { InstanceRow, WithStatus } from '../../../store/status-store.js';
+import { lruCache } from '../../../../../shared/lru-cache.ts';
+import { type RunPeriod, withPeriods } from '../run-periods.ts';
+import type { InstanceRow, WithStatus } from '../../../store/status-store.ts';
 
 export type RunWithPeriod = InstanceRow & Partial<RunPeriod>;
 

@@ -1,9 +1,9 @@
 /* Finds the work that other processes still have, so that a test server moves its time only after it. */
-import type { WorkerDirectory } from '../../dispatch/worker-directory.js';
-import type { PollingWorkers } from '../../dispatch/polling/polling-workers.js';
-import type { FeedbackDelivery } from '../../feedback/feedback-delivery.js';
-import type { Execution, OwnedGroups } from '../../queue/owned-groups.js';
-import type { WithStatus } from '../../../store/status-store.js';
+import type { WorkerDirectory } from '../../dispatch/worker-directory.ts';
+import type { PollingWorkers } from '../../dispatch/polling/polling-workers.ts';
+import type { FeedbackDelivery } from '../../feedback/feedback-delivery.ts';
+import type { Execution, OwnedGroups } from '../../queue/owned-groups.ts';
+import type { WithStatus } from '../../../store/status-store.ts';
 
 export interface OutsideWorkDeps {
   store: WithStatus<'countParts'>;

@@ -1,10 +1,10 @@
-import { decodeJob, encodeJob } from '../../../../../shared/grpc/codecs/job-codec.js';
-import { endCauseOf } from '../../../../../shared/job/ends/end-cause.js';
-import type { LastAttempt } from '../../queue/follow-commits.js';
-import { smallJobBytes } from '../../../store/queue-rows.js';
-import type { InstanceRow } from '../../../store/status-store.js';
-import { namesOf } from '../../../store/task-key.js';
-import type { Admit } from '../../../store/transitions.js';
+import { decodeJob, encodeJob } from '../../../../../shared/grpc/codecs/job-codec.ts';
+import { endCauseOf } from '../../../../../shared/job/ends/end-cause.ts';
+import type { LastAttempt } from '../../queue/follow-commits.ts';
+import { smallJobBytes } from '../../../store/queue-rows.ts';
+import type { InstanceRow } from '../../../store/status-store.ts';
+import { namesOf } from '../../../store/task-key.ts';
+import type { Admit } from '../../../store/transitions.ts';
 
 type Admitted = Pick<Admit, 'nodeGroup' | 'taskId' | 'createdAt' | 'dueAt'> & { job: Buffer | undefined };
 

@@ -1,12 +1,12 @@
 import { Writable } from 'node:stream';
 import { expect, it, vi } from 'vitest';
-import { createHandlers } from '../../../../../shared/grpc/handlers.js';
-import { ResultStreams } from '../../../../../shared/grpc/result-streams.js';
-import { silentLogger } from '../../../../../shared/log/logger.js';
-import { VirtualClock } from '../../../../../test/kit/virtual-clock.js';
-import { OwnedGroups } from '../../queue/owned-groups.js';
-import type { InstanceRow } from '../../../store/status-store.js';
-import { ResultWatches } from './result-watches.js';
+import { createHandlers } from '../../../../../shared/grpc/handlers.ts';
+import { ResultStreams } from '../../../../../shared/grpc/result-streams.ts';
+import { silentLogger } from '../../../../../shared/log/logger.ts';
+import { VirtualClock } from '../../../../../test/kit/virtual-clock.ts';
+import { OwnedGroups } from '../../queue/owned-groups.ts';
+import type { InstanceRow } from '../../../store/status-store.ts';
+import { ResultWatches } from './result-watches.ts';
 
 it.each([
   ['keeps a slow watcher', 100, 300, []],

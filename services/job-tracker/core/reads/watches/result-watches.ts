@@ -1,10 +1,10 @@
-import { LtsError } from '../../../../../shared/errors/lts-error.js';
-import type { Watcher } from '../../../../../shared/grpc/result-streams.js';
-import { maxTime } from '../../../../../shared/job/field-checks.js';
-import type { OwnedGroups } from '../../queue/owned-groups.js';
-import type { QueueStore } from '../../../store/queue-store.js';
-import type { WithStatus } from '../../../store/status-store.js';
-import { toInstance, withoutPayload } from '../instance-views.js';
+import { LtsError } from '../../../../../shared/errors/lts-error.ts';
+import type { Watcher } from '../../../../../shared/grpc/result-streams.ts';
+import { maxTime } from '../../../../../shared/job/field-checks.ts';
+import type { OwnedGroups } from '../../queue/owned-groups.ts';
+import type { QueueStore } from '../../../store/queue-store.ts';
+import type { WithStatus } from '../../../store/status-store.ts';
+import { toInstance, withoutPayload } from '../instance-views.ts';
 
 export interface ResultWatchDeps {
   store: WithStatus<'findInstances'> & Pick<QueueStore, 'readFeedback'>;

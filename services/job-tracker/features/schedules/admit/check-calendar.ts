@@ -1,13 +1,13 @@
-import { fixedPeriodOf, periodRuleOf } from '../../../../../shared/calendar/data-period.js';
-import type { Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.js';
-import { dayMs } from '../../../../../shared/schedule/civil-date.js';
-import { formatInstant } from '../../../../../shared/schedule/instant.js';
-import { splitExpressions } from '../../../../../shared/schedule/lists/cron-list.js';
-import { planOf } from '../../../../../shared/schedule/schedule-plan.js';
-import { spreadOf } from '../../../../../shared/schedule/spread.js';
-import type { Calendars } from '../calendars/calendars.js';
-import { PeriodTimes } from '../periods/period-times.js';
-import { slotsOf } from '../periods/slots.js';
+import { fixedPeriodOf, periodRuleOf } from '../../../../../shared/calendar/data-period.ts';
+import type { Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { dayMs } from '../../../../../shared/schedule/civil-date.ts';
+import { formatInstant } from '../../../../../shared/schedule/instant.ts';
+import { splitExpressions } from '../../../../../shared/schedule/lists/cron-list.ts';
+import { planOf } from '../../../../../shared/schedule/schedule-plan.ts';
+import { spreadOf } from '../../../../../shared/schedule/spread.ts';
+import type { Calendars } from '../calendars/calendars.ts';
+import { PeriodTimes } from '../periods/period-times.ts';
+import { slotsOf } from '../periods/slots.ts';
 
 const maxCheckedTimes = 400;
 

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import type { SubmitResult } from '../../../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { VirtualClock } from '../../../../../test/kit/virtual-clock.js';
-import type { CommitPipeline } from '../../../core/queue/commit-pipeline.js';
-import type { Admit } from '../../../store/transitions.js';
-import { Enrollment } from './enrollment.js';
+import type { SubmitResult } from '../../../../../shared/grpc/generated/lts/v1/SubmitResult.ts';
+import { VirtualClock } from '../../../../../test/kit/virtual-clock.ts';
+import type { CommitPipeline } from '../../../core/queue/commit-pipeline.ts';
+import type { Admit } from '../../../store/transitions.ts';
+import { Enrollment } from './enrollment.ts';
 
 it('warns in which zone a schedule fires that names it by an abbreviation', () => {
   const clock = new VirtualClock();

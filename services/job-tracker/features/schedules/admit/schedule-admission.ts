@@ -1,23 +1,23 @@
-import { toLtsError } from '../../../../../shared/errors/lts-error.js';
-import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.js';
-import { mistakesOf, refuseMistakes } from '../../../../../shared/job/new-input/mistakes.js';
-import type { Clock } from '../../../../../shared/time/clock.js';
-import type { OwnedGroups } from '../../../core/queue/owned-groups.js';
-import type { Calendars } from '../calendars/calendars.js';
-import type { WithStatus } from '../../../store/status-store.js';
-import { refusal, type Reply, withWarnings } from '../../../core/admit/answers.js';
-import { checkCalendar } from './check-calendar.js';
-import type { Enrollment } from './enrollment.js';
-import { refuseCircle } from '../followers/follower-circle.js';
-import type { HeldAdmits } from '../../../core/admit/held-admits.js';
+import { toLtsError } from '../../../../../shared/errors/lts-error.ts';
+import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.ts';
+import { mistakesOf, refuseMistakes } from '../../../../../shared/job/new-input/mistakes.ts';
+import type { Clock } from '../../../../../shared/time/clock.ts';
+import type { OwnedGroups } from '../../../core/queue/owned-groups.ts';
+import type { Calendars } from '../calendars/calendars.ts';
+import type { WithStatus } from '../../../store/status-store.ts';
+import { refusal, type Reply, withWarnings } from '../../../core/admit/answers.ts';
+import { checkCalendar } from './check-calendar.ts';
+import type { Enrollment } from './enrollment.ts';
+import { refuseCircle } from '../followers/follower-circle.ts';
+import type { HeldAdmits } from '../../../core/admit/held-admits.ts';
 import {
   type CheckedSubmission,
   lacksDefaults,
   type SubmissionChecks,
   withDefaults,
-} from '../../../core/admit/submission.js';
-import { toAdmit } from '../../../core/admit/to-admit.js';
-import { TypedSchedules } from './typed-schedules.js';
+} from '../../../core/admit/submission.ts';
+import { toAdmit } from '../../../core/admit/to-admit.ts';
+import { TypedSchedules } from './typed-schedules.ts';
 
 export interface ScheduleAdmissionDeps {
   groups: OwnedGroups;

@@ -1,9 +1,9 @@
-import { toLtsError } from '../../../../../shared/errors/lts-error.js';
-import type { SubmitResult } from '../../../../../shared/grpc/generated/lts/v1/SubmitResult.js';
-import { typeClash } from '../../../store/common/type-clash.js';
-import type { WithStatus } from '../../../store/status-store.js';
-import type { Admit } from '../../../store/transitions.js';
-import { refusal, toResult } from '../../../core/admit/answers.js';
+import { toLtsError } from '../../../../../shared/errors/lts-error.ts';
+import type { SubmitResult } from '../../../../../shared/grpc/generated/lts/v1/SubmitResult.ts';
+import { typeClash } from '../../../store/common/type-clash.ts';
+import type { WithStatus } from '../../../store/status-store.ts';
+import type { Admit } from '../../../store/transitions.ts';
+import { refusal, toResult } from '../../../core/admit/answers.ts';
 
 type Store = WithStatus<'findInstance' | 'findSchedule'>;
 type Enroll = (settle: (result: SubmitResult) => void) => void;

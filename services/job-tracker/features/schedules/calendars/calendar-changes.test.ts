@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { Calendar } from '../../../../../shared/grpc/generated/lts/v1/Calendar.js';
-import { type CalendarChangeDeps, checkCalendarChange } from './calendar-changes.js';
+import type { Calendar } from '../../../../../shared/grpc/generated/lts/v1/Calendar.ts';
+import { type CalendarChangeDeps, checkCalendarChange } from './calendar-changes.ts';
 
 const cronRules = (count: number): Calendar => ({
   rules: Array.from({ length: count }, () => ({ cron: '* 3 * * *' })),

@@ -1,25 +1,25 @@
-import type { Rights } from '../../../../../shared/access/rights.js';
-import { midnightWarnings } from '../../../../../shared/calendar/calendar-rule.js';
+import type { Rights } from '../../../../../shared/access/rights.ts';
+import { midnightWarnings } from '../../../../../shared/calendar/calendar-rule.ts';
 import {
   type FindCalendar,
   type OpenTimes,
   resolveCalendar,
   storedCalendarName,
-} from '../../../../../shared/calendar/open-times.js';
-import { checkCalendarLimits } from '../../../../../shared/catalog/calendar.js';
-import { LtsError } from '../../../../../shared/errors/lts-error.js';
-import type { Calendar } from '../../../../../shared/grpc/generated/lts/v1/Calendar.js';
-import { namespaceOf, withoutNamespace } from '../../../../../shared/namespace/names.js';
-import { planFromText, type SchedulePlan } from '../../../../../shared/schedule/schedule-plan.js';
-import { isSpread, spreadOf } from '../../../../../shared/schedule/spread.js';
-import { counted } from '../../../../../shared/text/counted.js';
-import type { Clock } from '../../../../../shared/time/clock.js';
-import { type SliceClock, timeSlices } from '../../../../../shared/time/time-slices.js';
-import { hasCalendar } from './calendars.js';
-import type { ScheduleRow } from '../../../store/schedule-store.js';
-import type { WithStatus } from '../../../store/status-store.js';
-import { changedDays, describeDays, describeEffect } from './calendar-effects.js';
-import type { Catalog } from '../../../store/catalog/catalog.js';
+} from '../../../../../shared/calendar/open-times.ts';
+import { checkCalendarLimits } from '../../../../../shared/catalog/calendar.ts';
+import { LtsError } from '../../../../../shared/errors/lts-error.ts';
+import type { Calendar } from '../../../../../shared/grpc/generated/lts/v1/Calendar.ts';
+import { namespaceOf, withoutNamespace } from '../../../../../shared/namespace/names.ts';
+import { planFromText, type SchedulePlan } from '../../../../../shared/schedule/schedule-plan.ts';
+import { isSpread, spreadOf } from '../../../../../shared/schedule/spread.ts';
+import { counted } from '../../../../../shared/text/counted.ts';
+import type { Clock } from '../../../../../shared/time/clock.ts';
+import { type SliceClock, timeSlices } from '../../../../../shared/time/time-slices.ts';
+import { hasCalendar } from './calendars.ts';
+import type { ScheduleRow } from '../../../store/schedule-store.ts';
+import type { WithStatus } from '../../../store/status-store.ts';
+import { changedDays, describeDays, describeEffect } from './calendar-effects.ts';
+import type { Catalog } from '../../../store/catalog/catalog.ts';
 
 export interface CalendarChangeDeps {
   catalog: Catalog;

@@ -1,12 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { OpenTimes } from '../../../../../shared/calendar/open-times.js';
-import { OpenTimetable } from '../../../../../shared/calendar/open-timetable.js';
-import { dayMs, formatDate } from '../../../../../shared/schedule/civil-date.js';
-import { formatLocal } from '../../../../../shared/schedule/instant.js';
-import { maxShiftDays } from '../../../../../shared/schedule/next-local.js';
-import { type SchedulePlan, timesWithoutBounds } from '../../../../../shared/schedule/schedule-plan.js';
-import { zoneOf } from '../../../../../shared/schedule/zone.js';
-import { isMoved } from '../periods/slots.js';
+import type { OpenTimes } from '../../../../../shared/calendar/open-times.ts';
+import { OpenTimetable } from '../../../../../shared/calendar/open-timetable.ts';
+import { dayMs, formatDate } from '../../../../../shared/schedule/civil-date.ts';
+import { formatLocal } from '../../../../../shared/schedule/instant.ts';
+import { maxShiftDays } from '../../../../../shared/schedule/next-local.ts';
+import { type SchedulePlan, timesWithoutBounds } from '../../../../../shared/schedule/schedule-plan.ts';
+import { zoneOf } from '../../../../../shared/schedule/zone.ts';
+import { isMoved } from '../periods/slots.ts';
 
 /** Two versions of a calendar. */
 export type Versions = readonly [before: OpenTimes, after: OpenTimes];

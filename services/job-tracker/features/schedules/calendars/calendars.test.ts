@@ -1,12 +1,12 @@
 /** Plays the fires of one schedule over weeks, while its calendar changes. */
 import { expect, it } from 'vitest';
-import { LtsError } from '../../../../../shared/errors/lts-error.js';
-import type { Calendar } from '../../../../../shared/grpc/generated/lts/v1/Calendar.js';
-import { checkJob } from '../../../../../shared/job/check-job.js';
-import { planOf, type SchedulePlan, timetableOf } from '../../../../../shared/schedule/schedule-plan.js';
-import type { Timetable } from '../../../../../shared/schedule/timetable.js';
-import { Calendars } from './calendars.js';
-import { decideFire, type DueSchedule } from '../firing/decide-fire.js';
+import { LtsError } from '../../../../../shared/errors/lts-error.ts';
+import type { Calendar } from '../../../../../shared/grpc/generated/lts/v1/Calendar.ts';
+import { checkJob } from '../../../../../shared/job/check-job.ts';
+import { planOf, type SchedulePlan, timetableOf } from '../../../../../shared/schedule/schedule-plan.ts';
+import type { Timetable } from '../../../../../shared/schedule/timetable.ts';
+import { Calendars } from './calendars.ts';
+import { decideFire, type DueSchedule } from '../firing/decide-fire.ts';
 
 const weekends: Calendar = { rules: [{ days: ['SAT-SUN'] }] };
 const at = (time: string): number => Date.parse(`2026-${time}Z`);

@@ -1,26 +1,26 @@
-import { OpenTimes, resolveCalendar } from '../../../../../shared/calendar/open-times.js';
-import { demandsPeriods } from '../../../store/placement-rule.js';
-import { OpenTimetable } from '../../../../../shared/calendar/open-timetable.js';
-import { LtsError, toLtsError } from '../../../../../shared/errors/lts-error.js';
-import type { Calendar } from '../../../../../shared/grpc/generated/lts/v1/Calendar.js';
-import { LogThrottle } from '../../../../../shared/log/log-throttle.js';
-import type { Logger } from '../../../../../shared/log/logger.js';
+import { OpenTimes, resolveCalendar } from '../../../../../shared/calendar/open-times.ts';
+import { demandsPeriods } from '../../../store/placement-rule.ts';
+import { OpenTimetable } from '../../../../../shared/calendar/open-timetable.ts';
+import { LtsError, toLtsError } from '../../../../../shared/errors/lts-error.ts';
+import type { Calendar } from '../../../../../shared/grpc/generated/lts/v1/Calendar.ts';
+import { LogThrottle } from '../../../../../shared/log/log-throttle.ts';
+import type { Logger } from '../../../../../shared/log/logger.ts';
 import {
   bounded,
   planFromText,
   type SchedulePlan,
   timesWithoutBounds,
   timetableOf,
-} from '../../../../../shared/schedule/schedule-plan.js';
-import { spreadOf } from '../../../../../shared/schedule/spread.js';
-import type { Timetable } from '../../../../../shared/schedule/timetable.js';
-import type { Clock } from '../../../../../shared/time/clock.js';
-import { timeSlices } from '../../../../../shared/time/time-slices.js';
-import type { ScheduleRow } from '../../../store/schedule-store.js';
-import { namespaceOf } from '../../../../../shared/namespace/names.js';
-import { Ledger, timingOf } from '../periods/ledger.js';
-import { hasUnknownRuns, parseLedger } from '../periods/stored-ledger.js';
-import { PeriodTimes } from '../periods/period-times.js';
+} from '../../../../../shared/schedule/schedule-plan.ts';
+import { spreadOf } from '../../../../../shared/schedule/spread.ts';
+import type { Timetable } from '../../../../../shared/schedule/timetable.ts';
+import type { Clock } from '../../../../../shared/time/clock.ts';
+import { timeSlices } from '../../../../../shared/time/time-slices.ts';
+import type { ScheduleRow } from '../../../store/schedule-store.ts';
+import { namespaceOf } from '../../../../../shared/namespace/names.ts';
+import { Ledger, timingOf } from '../periods/ledger.ts';
+import { hasUnknownRuns, parseLedger } from '../periods/stored-ledger.ts';
+import { PeriodTimes } from '../periods/period-times.ts';
 
 /** The tracker's copy of the calendars. */
 export interface CalendarSource {

@@ -1,13 +1,13 @@
-import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.js';
-import type { Clock } from '../../../../../shared/time/clock.js';
-import type { WorkerDirectory } from '../../../core/dispatch/worker-directory.js';
-import { partPages } from '../../../core/queue/part-pages.js';
-import type { GuardedRuns } from '../firing/guarded-runs.js';
-import { runPages } from '../../../store/find-runs.js';
-import type { ScheduleRow } from '../../../store/schedule-store.js';
-import type { InstanceRow, WithStatus } from '../../../store/status-store.js';
-import { isManual } from '../../../store/task-key.js';
-import type { Cancellation } from '../../../core/complete/cancellation.js';
+import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.ts';
+import type { Clock } from '../../../../../shared/time/clock.ts';
+import type { WorkerDirectory } from '../../../core/dispatch/worker-directory.ts';
+import { partPages } from '../../../core/queue/part-pages.ts';
+import type { GuardedRuns } from '../firing/guarded-runs.ts';
+import { runPages } from '../../../store/find-runs.ts';
+import type { ScheduleRow } from '../../../store/schedule-store.ts';
+import type { InstanceRow, WithStatus } from '../../../store/status-store.ts';
+import { isManual } from '../../../store/task-key.ts';
+import type { Cancellation } from '../../../core/complete/cancellation.ts';
 
 export interface AbandonedRunDeps {
   store: WithStatus<'listInstances' | 'listByIds' | 'findInstance'>;

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import type { Job, Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.js';
-import { decodeJob, encodeJob } from '../../../../../shared/grpc/codecs/job-codec.js';
-import { secretsOf, withoutSecrets } from '../../../../../shared/job/built-in-jobs.js';
-import { changedJob } from './changed-job.js';
+import type { Job, Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { decodeJob, encodeJob } from '../../../../../shared/grpc/codecs/job-codec.ts';
+import { secretsOf, withoutSecrets } from '../../../../../shared/job/built-in-jobs.ts';
+import { changedJob } from './changed-job.ts';
 
 const decoded = (job: Job): Job__Output => decodeJob(encodeJob(job));
 const web = { web_call: { url: 'https://api.example.com/run', headers: { Authorization: 'real' } } };

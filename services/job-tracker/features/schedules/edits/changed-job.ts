@@ -1,12 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
-import { invalidField } from '../../../../../shared/errors/lts-error.js';
-import { quoted } from '../../../../../shared/errors/quoted.js';
-import { isEmptyValue } from '../../../../../shared/grpc/empty-value.js';
-import type { Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.js';
-import { withoutSecrets } from '../../../../../shared/job/built-in-jobs.js';
-import { durationText, refuse, unconvertedText } from '../../../../../shared/job/field-checks.js';
-import { changeableFields } from '../../../../../shared/job/job-fields.js';
-import { withSecretsOf } from '../../../../../shared/job/kept-values.js';
+import { invalidField } from '../../../../../shared/errors/lts-error.ts';
+import { quoted } from '../../../../../shared/errors/quoted.ts';
+import { isEmptyValue } from '../../../../../shared/grpc/empty-value.ts';
+import type { Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { withoutSecrets } from '../../../../../shared/job/built-in-jobs.ts';
+import { durationText, refuse, unconvertedText } from '../../../../../shared/job/field-checks.ts';
+import { changeableFields } from '../../../../../shared/job/job-fields.ts';
+import { withSecretsOf } from '../../../../../shared/job/kept-values.ts';
 
 type Values = Record<string, unknown>;
 

@@ -1,17 +1,17 @@
-import { LtsError } from '../../../../../shared/errors/lts-error.js';
-import type { Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.js';
+import { LtsError } from '../../../../../shared/errors/lts-error.ts';
+import type { Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.ts';
 import {
   phaseOf,
   planOf,
   planToText,
   type SchedulePlan,
   timetableOf,
-} from '../../../../../shared/schedule/schedule-plan.js';
-import { spreadOf } from '../../../../../shared/schedule/spread.js';
-import type { ScheduleRow } from '../../../store/schedule-store.js';
-import type { ChangedJob } from './changed-job.js';
-import { replacedSeries } from '../../../store/ran-record.js';
-import { RanTimes } from '../firing/ran-times.js';
+} from '../../../../../shared/schedule/schedule-plan.ts';
+import { spreadOf } from '../../../../../shared/schedule/spread.ts';
+import type { ScheduleRow } from '../../../store/schedule-store.ts';
+import type { ChangedJob } from './changed-job.ts';
+import { replacedSeries } from '../../../store/ran-record.ts';
+import { RanTimes } from '../firing/ran-times.ts';
 
 /** Fields that determine the scheduled times, except for the end. */
 export const timingFields: readonly string[] = [

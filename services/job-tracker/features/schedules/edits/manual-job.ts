@@ -1,20 +1,20 @@
-import { decodeJob, encodeJob } from '../../../../../shared/grpc/codecs/job-codec.js';
-import type { WorkerPin__Output } from '../../../../../shared/grpc/generated/lts/v1/WorkerPin.js';
-import { refuse } from '../../../../../shared/job/field-checks.js';
-import { inheritedBy } from '../../../core/history/inherited.js';
-import { placementOf } from '../../../core/admit/placement-of.js';
-import { policyOfRerun, repeatedState } from '../../../core/history/repeated-state.js';
-import type { OwedStore } from '../../../core/history/owed-parts.js';
-import type { RunPolicy } from '../../../store/queue-rows.js';
-import { mayRun } from '../../../core/dispatch/choose-worker.js';
-import type { Worker } from '../../../core/dispatch/worker.js';
-import { shardRuleOf } from '../../../core/reads/fitting-workers.js';
-import type { ScheduleRow } from '../../../store/schedule-store.js';
-import { checkJob } from '../../../../../shared/job/check-job.js';
-import { jobFor } from '../../../core/reads/run-periods.js';
-import type { WorkerDirectory } from '../../../core/dispatch/worker-directory.js';
-import type { ManualRun } from '../firing/scheduler.js';
-import type { TriggerOrder } from './trigger-order.js';
+import { decodeJob, encodeJob } from '../../../../../shared/grpc/codecs/job-codec.ts';
+import type { WorkerPin__Output } from '../../../../../shared/grpc/generated/lts/v1/WorkerPin.ts';
+import { refuse } from '../../../../../shared/job/field-checks.ts';
+import { inheritedBy } from '../../../core/history/inherited.ts';
+import { placementOf } from '../../../core/admit/placement-of.ts';
+import { policyOfRerun, repeatedState } from '../../../core/history/repeated-state.ts';
+import type { OwedStore } from '../../../core/history/owed-parts.ts';
+import type { RunPolicy } from '../../../store/queue-rows.ts';
+import { mayRun } from '../../../core/dispatch/choose-worker.ts';
+import type { Worker } from '../../../core/dispatch/worker.ts';
+import { shardRuleOf } from '../../../core/reads/fitting-workers.ts';
+import type { ScheduleRow } from '../../../store/schedule-store.ts';
+import { checkJob } from '../../../../../shared/job/check-job.ts';
+import { jobFor } from '../../../core/reads/run-periods.ts';
+import type { WorkerDirectory } from '../../../core/dispatch/worker-directory.ts';
+import type { ManualRun } from '../firing/scheduler.ts';
+import type { TriggerOrder } from './trigger-order.ts';
 
 type ManualJob = Pick<ManualRun, 'job' | 'policy'>;
 

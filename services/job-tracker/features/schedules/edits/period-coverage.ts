@@ -1,4 +1,4 @@
-import { LtsError } from '../../../../../shared/errors/lts-error.js';
+import { LtsError } from '../../../../../shared/errors/lts-error.ts';
 
 /** What a caller says about the data of a run that it starts. */
 export interface Coverage {

@@ -1,38 +1,38 @@
-import type { StartCheck } from '../../../../../shared/access/job-rights.js';
-import { invalidField, LtsError, toLtsError } from '../../../../../shared/errors/lts-error.js';
-import { quoted } from '../../../../../shared/errors/quoted.js';
-import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.js';
-import { isId } from '../../../../../shared/ids.js';
-import { groupForm } from '../../../../../shared/job/job-names.js';
-import { isTaskId } from '../../../../../shared/job/names/name-rule.js';
-import { formatInstant } from '../../../../../shared/schedule/instant.js';
-import type { Clock } from '../../../../../shared/time/clock.js';
-import { timeSlices } from '../../../../../shared/time/time-slices.js';
-import type { PreviewTriggerResponse } from '../../../../../shared/grpc/generated/lts/v1/PreviewTriggerResponse.js';
-import { refuseCircle } from '../followers/follower-circle.js';
-import { forgottenId, type IdCheck } from '../../../core/admit/check-id.js';
-import type { DiskGuard } from '../../../core/queue/disk-guard.js';
-import type { FollowCommits } from '../../../core/queue/follow-commits.js';
-import type { Ownership } from '../../../core/ownership/ownership.js';
-import type { Backlog } from '../../../core/queue/backlog.js';
-import type { CommitPipeline, Settle } from '../../../core/queue/commit-pipeline.js';
-import type { OwnedGroups } from '../../../core/queue/owned-groups.js';
-import type { RepairLocks } from '../../../core/history/repair-locks.js';
-import type { QueueStore } from '../../../store/queue-store.js';
-import { type Alter, type AlterOutcome, type PastSchedule, type ScheduleRow } from '../../../store/schedule-store.js';
-import { newestRuns } from '../../../store/find-runs.js';
-import { newSeries } from '../../../store/ran-record.js';
-import type { Searches } from '../../../core/reads/searches.js';
-import { type Calendars, mayHavePeriods } from '../calendars/calendars.js';
-import { type GuardedRuns, taskName } from '../firing/guarded-runs.js';
-import { RanTimes } from '../firing/ran-times.js';
-import { resumedTime } from '../firing/resumed-time.js';
-import { ScheduleEdits, type UpdateOrder } from './schedule-edits.js';
-import type { Scheduler } from '../firing/scheduler.js';
-import type { WithStatus } from '../../../store/status-store.js';
-import { checkCalendar } from '../admit/check-calendar.js';
-import { reviewEdit } from '../periods/review-edit.js';
-import type { Triggered, TriggerOrder } from './trigger-order.js';
+import type { StartCheck } from '../../../../../shared/access/job-rights.ts';
+import { invalidField, LtsError, toLtsError } from '../../../../../shared/errors/lts-error.ts';
+import { quoted } from '../../../../../shared/errors/quoted.ts';
+import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.ts';
+import { isId } from '../../../../../shared/ids.ts';
+import { groupForm } from '../../../../../shared/job/job-names.ts';
+import { isTaskId } from '../../../../../shared/job/names/name-rule.ts';
+import { formatInstant } from '../../../../../shared/schedule/instant.ts';
+import type { Clock } from '../../../../../shared/time/clock.ts';
+import { timeSlices } from '../../../../../shared/time/time-slices.ts';
+import type { PreviewTriggerResponse } from '../../../../../shared/grpc/generated/lts/v1/PreviewTriggerResponse.ts';
+import { refuseCircle } from '../followers/follower-circle.ts';
+import { forgottenId, type IdCheck } from '../../../core/admit/check-id.ts';
+import type { DiskGuard } from '../../../core/queue/disk-guard.ts';
+import type { FollowCommits } from '../../../core/queue/follow-commits.ts';
+import type { Ownership } from '../../../core/ownership/ownership.ts';
+import type { Backlog } from '../../../core/queue/backlog.ts';
+import type { CommitPipeline, Settle } from '../../../core/queue/commit-pipeline.ts';
+import type { OwnedGroups } from '../../../core/queue/owned-groups.ts';
+import type { RepairLocks } from '../../../core/history/repair-locks.ts';
+import type { QueueStore } from '../../../store/queue-store.ts';
+import { type Alter, type AlterOutcome, type PastSchedule, type ScheduleRow } from '../../../store/schedule-store.ts';
+import { newestRuns } from '../../../store/find-runs.ts';
+import { newSeries } from '../../../store/ran-record.ts';
+import type { Searches } from '../../../core/reads/searches.ts';
+import { type Calendars, mayHavePeriods } from '../calendars/calendars.ts';
+import { type GuardedRuns, taskName } from '../firing/guarded-runs.ts';
+import { RanTimes } from '../firing/ran-times.ts';
+import { resumedTime } from '../firing/resumed-time.ts';
+import { ScheduleEdits, type UpdateOrder } from './schedule-edits.ts';
+import type { Scheduler } from '../firing/scheduler.ts';
+import type { WithStatus } from '../../../store/status-store.ts';
+import { checkCalendar } from '../admit/check-calendar.ts';
+import { reviewEdit } from '../periods/review-edit.ts';
+import type { Triggered, TriggerOrder } from './trigger-order.ts';
 import {
   checkChoice,
   choiceOf,
@@ -41,10 +41,10 @@ import {
   type TriggerChoice,
   triggerPeriod,
   type TriggerStore,
-} from './trigger-period.js';
-import { type TriggerTurn, TriggerTurns } from './trigger-turns.js';
-import { manualJob, takenOver } from './manual-job.js';
-import type { WorkerDirectory } from '../../../core/dispatch/worker-directory.js';
+} from './trigger-period.ts';
+import { type TriggerTurn, TriggerTurns } from './trigger-turns.ts';
+import { manualJob, takenOver } from './manual-job.ts';
+import type { WorkerDirectory } from '../../../core/dispatch/worker-directory.ts';
 
 /** The name of a schedule: its group and task. */
 export interface ScheduleName {

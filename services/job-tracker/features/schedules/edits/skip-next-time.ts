@@ -1,11 +1,11 @@
-import { LtsError } from '../../../../../shared/errors/lts-error.js';
-import { neverAt } from '../../../../../shared/schedule/never.js';
-import type { Clock } from '../../../../../shared/time/clock.js';
-import type { Ownership } from '../../../core/ownership/ownership.js';
-import type { ScheduleControl, ScheduleName, ShownSchedule } from './schedule-control.js';
-import type { OwnedGroups } from '../../../core/queue/owned-groups.js';
-import { type SkippedTimes, skippedTimesKind } from '../firing/skipped-times.js';
-import type { Catalog } from '../../../store/catalog/catalog.js';
+import { LtsError } from '../../../../../shared/errors/lts-error.ts';
+import { neverAt } from '../../../../../shared/schedule/never.ts';
+import type { Clock } from '../../../../../shared/time/clock.ts';
+import type { Ownership } from '../../../core/ownership/ownership.ts';
+import type { ScheduleControl, ScheduleName, ShownSchedule } from './schedule-control.ts';
+import type { OwnedGroups } from '../../../core/queue/owned-groups.ts';
+import { type SkippedTimes, skippedTimesKind } from '../firing/skipped-times.ts';
+import type { Catalog } from '../../../store/catalog/catalog.ts';
 
 export interface SkipDeps {
   catalog: Catalog;

@@ -1,7 +1,7 @@
-import type { StartCheck } from '../../../../../shared/access/job-rights.js';
-import type { Job, Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { PlanRow } from '../../../../../shared/rerun/plan.js';
-import type { ManualPeriod } from '../periods/periods.js';
+import type { StartCheck } from '../../../../../shared/access/job-rights.ts';
+import type { Job, Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { PlanRow } from '../../../../../shared/rerun/plan.ts';
+import type { ManualPeriod } from '../periods/periods.ts';
 
 /** A request for a manual run. */
 export interface TriggerOrder extends Pick<ManualPeriod, 'nominal' | 'isOnlyFirst' | 'mayBeEarly' | 'isRepair'> {

@@ -18,24 +18,24 @@ import {
   type PeriodRule,
   unitFor,
   unitOfPeriod,
-} from '../../../../../shared/calendar/data-period.js';
-import { LtsError } from '../../../../../shared/errors/lts-error.js';
-import type { PreviewTriggerResponse } from '../../../../../shared/grpc/generated/lts/v1/PreviewTriggerResponse.js';
-import { formatInstant } from '../../../../../shared/schedule/instant.js';
-import { type Fate, listed, type PlanRow, remark } from '../../../../../shared/rerun/plan.js';
-import { type JoinStore, keptOf } from '../followers/join.js';
-import type { ObstacleStore } from '../../../core/history/done-work.js';
-import { haveSameData } from '../../../core/history/same-data.js';
-import { findLeaders } from '../periods/find-leaders.js';
-import { mayBeOpen } from '../periods/open-slots.js';
-import { type ManualPeriod, type PeriodFacts, type RanSlots, ranSlotsOf } from '../periods/periods.js';
-import { closesPeriod, type LastRun, samplesWithWork, withPeriods } from '../../../core/reads/run-periods.js';
-import { newestRuns, withReruns } from '../../../store/find-runs.js';
-import { rerunIdOf } from '../../../store/rerun-id.js';
-import type { ScheduleRow } from '../../../store/schedule-store.js';
-import type { WithStatus } from '../../../store/status-store.js';
-import type { TriggerOrder } from './trigger-order.js';
-import { checkCoverage, type Coverage } from './period-coverage.js';
+} from '../../../../../shared/calendar/data-period.ts';
+import { LtsError } from '../../../../../shared/errors/lts-error.ts';
+import type { PreviewTriggerResponse } from '../../../../../shared/grpc/generated/lts/v1/PreviewTriggerResponse.ts';
+import { formatInstant } from '../../../../../shared/schedule/instant.ts';
+import { type Fate, listed, type PlanRow, remark } from '../../../../../shared/rerun/plan.ts';
+import { type JoinStore, keptOf } from '../followers/join.ts';
+import type { ObstacleStore } from '../../../core/history/done-work.ts';
+import { haveSameData } from '../../../core/history/same-data.ts';
+import { findLeaders } from '../periods/find-leaders.ts';
+import { mayBeOpen } from '../periods/open-slots.ts';
+import { type ManualPeriod, type PeriodFacts, type RanSlots, ranSlotsOf } from '../periods/periods.ts';
+import { closesPeriod, type LastRun, samplesWithWork, withPeriods } from '../../../core/reads/run-periods.ts';
+import { newestRuns, withReruns } from '../../../store/find-runs.ts';
+import { rerunIdOf } from '../../../store/rerun-id.ts';
+import type { ScheduleRow } from '../../../store/schedule-store.ts';
+import type { WithStatus } from '../../../store/status-store.ts';
+import type { TriggerOrder } from './trigger-order.ts';
+import { checkCoverage, type Coverage } from './period-coverage.ts';
 
 export type TriggerStore = JoinStore & ObstacleStore & WithStatus<'listSchedules'>;
 

@@ -6,19 +6,19 @@
  * has the time of the start, and no run is made for one whose first run the retention may have removed. Only that process
  * may take the run, since its successor has one of its own. If the process stays away, the run is cancelled.
  */
-import { messageOf } from '../../../../../shared/errors/lts-error.js';
-import { derivedId, isId, timeOfId } from '../../../../../shared/ids.js';
-import { LogThrottle } from '../../../../../shared/log/log-throttle.js';
-import type { Logger } from '../../../../../shared/log/logger.js';
-import { isReboot, neverAt } from '../../../../../shared/schedule/never.js';
-import { planFromText } from '../../../../../shared/schedule/schedule-plan.js';
-import { mayRun } from '../../../core/dispatch/choose-worker.js';
-import type { Worker } from '../../../core/dispatch/worker.js';
-import type { OwnedGroups } from '../../../core/queue/owned-groups.js';
-import type { ScheduleRow } from '../../../store/schedule-store.js';
-import type { WithStatus } from '../../../store/status-store.js';
-import { type AbandonedRunDeps, AbandonedRuns } from './abandoned-runs.js';
-import type { ScheduleControl } from './schedule-control.js';
+import { messageOf } from '../../../../../shared/errors/lts-error.ts';
+import { derivedId, isId, timeOfId } from '../../../../../shared/ids.ts';
+import { LogThrottle } from '../../../../../shared/log/log-throttle.ts';
+import type { Logger } from '../../../../../shared/log/logger.ts';
+import { isReboot, neverAt } from '../../../../../shared/schedule/never.ts';
+import { planFromText } from '../../../../../shared/schedule/schedule-plan.ts';
+import { mayRun } from '../../../core/dispatch/choose-worker.ts';
+import type { Worker } from '../../../core/dispatch/worker.ts';
+import type { OwnedGroups } from '../../../core/queue/owned-groups.ts';
+import type { ScheduleRow } from '../../../store/schedule-store.ts';
+import type { WithStatus } from '../../../store/status-store.ts';
+import { type AbandonedRunDeps, AbandonedRuns } from './abandoned-runs.ts';
+import type { ScheduleControl } from './schedule-control.ts';
 
 export interface WorkerStartDeps extends AbandonedRunDeps {
   store: AbandonedRunDeps['store'] & WithStatus<'listNextSchedules'>;

@@ -1,6 +1,6 @@
-import type { SchedulePlan } from '../../../../../shared/schedule/schedule-plan.js';
-import type { GuardedRun } from '../../../store/schedule-store.js';
-import { isManual } from '../../../store/task-key.js';
+import type { SchedulePlan } from '../../../../../shared/schedule/schedule-plan.ts';
+import type { GuardedRun } from '../../../store/schedule-store.ts';
+import { isManual } from '../../../store/task-key.ts';
 
 /** A live run of a schedule that limits its simultaneous runs. */
 export interface LiveRun extends Pick<GuardedRun, 'id' | 'taskKey' | 'phase'> {

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { checkJob } from '../../../../../shared/job/check-job.js';
-import { planOf, timetableOf } from '../../../../../shared/schedule/schedule-plan.js';
-import type { LiveRun } from './blocking.js';
-import { decideFire, type FireDecision } from './decide-fire.js';
+import { checkJob } from '../../../../../shared/job/check-job.ts';
+import { planOf, timetableOf } from '../../../../../shared/schedule/schedule-plan.ts';
+import type { LiveRun } from './blocking.ts';
+import { decideFire, type FireDecision } from './decide-fire.ts';
 
 const minute = 60_000;
 const start = Math.floor(1_800_000_000_000 / minute) * minute;

@@ -1,11 +1,11 @@
-import type { SchedulePlan } from '../../../../../shared/schedule/schedule-plan.js';
-import type { Timetable } from '../../../../../shared/schedule/timetable.js';
-import type { Fire, FireRun, PassedTime, ScheduleRow } from '../../../store/schedule-store.js';
-import { oneTime } from '../../../store/ran-record.js';
-import { runKey } from '../../../store/task-key.js';
-import { coveredBy, type GivesWay, type LiveRun, applyBlockingPolicy, type NamedRun } from './blocking.js';
-import { maxCountedTimes, owedTimes } from './owed-times.js';
-import { type AnsweredTime, postponeSearch, RanTimes } from './ran-times.js';
+import type { SchedulePlan } from '../../../../../shared/schedule/schedule-plan.ts';
+import type { Timetable } from '../../../../../shared/schedule/timetable.ts';
+import type { Fire, FireRun, PassedTime, ScheduleRow } from '../../../store/schedule-store.ts';
+import { oneTime } from '../../../store/ran-record.ts';
+import { runKey } from '../../../store/task-key.ts';
+import { coveredBy, type GivesWay, type LiveRun, applyBlockingPolicy, type NamedRun } from './blocking.ts';
+import { maxCountedTimes, owedTimes } from './owed-times.ts';
+import { type AnsweredTime, postponeSearch, RanTimes } from './ran-times.ts';
 
 /**
  * Maximum number of punctual times that one fire handles. Missed times are all handled at once, because one decision

@@ -1,10 +1,10 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { silentLogger } from '../../../../../shared/log/logger.js';
-import { VirtualClock } from '../../../../../test/kit/virtual-clock.js';
-import { OwnedGroups } from '../../../core/queue/owned-groups.js';
-import type { ScheduleKey, ScheduleRow } from '../../../store/schedule-store.js';
-import { FireTimer } from './fire-timer.js';
-import type { Firing } from './firing.js';
+import { silentLogger } from '../../../../../shared/log/logger.ts';
+import { VirtualClock } from '../../../../../test/kit/virtual-clock.ts';
+import { OwnedGroups } from '../../../core/queue/owned-groups.ts';
+import type { ScheduleKey, ScheduleRow } from '../../../store/schedule-store.ts';
+import { FireTimer } from './fire-timer.ts';
+import type { Firing } from './firing.ts';
 
 type Fired = Parameters<Firing['fire']>[2];
 

@@ -1,15 +1,15 @@
-import { toLtsError } from '../../../../../shared/errors/lts-error.js';
-import type { Logger } from '../../../../../shared/log/logger.js';
-import { Semaphore } from '../../../../../shared/semaphore.js';
-import type { Clock, Timer } from '../../../../../shared/time/clock.js';
-import type { OwnedGroups } from '../../../core/queue/owned-groups.js';
-import type { QueueStore } from '../../../store/queue-store.js';
-import type { ScheduleRow } from '../../../store/schedule-store.js';
-import { isFiring, type UpcomingFire } from './fire-window.js';
-import type { Firing } from './firing.js';
-import { maxLateSchedules, PartitionFires } from './partition-fires.js';
-import { LateQueue } from './late-queue.js';
-import { ReadTurns } from './read-turns.js';
+import { toLtsError } from '../../../../../shared/errors/lts-error.ts';
+import type { Logger } from '../../../../../shared/log/logger.ts';
+import { Semaphore } from '../../../../../shared/semaphore.ts';
+import type { Clock, Timer } from '../../../../../shared/time/clock.ts';
+import type { OwnedGroups } from '../../../core/queue/owned-groups.ts';
+import type { QueueStore } from '../../../store/queue-store.ts';
+import type { ScheduleRow } from '../../../store/schedule-store.ts';
+import { isFiring, type UpcomingFire } from './fire-window.ts';
+import type { Firing } from './firing.ts';
+import { maxLateSchedules, PartitionFires } from './partition-fires.ts';
+import { LateQueue } from './late-queue.ts';
+import { ReadTurns } from './read-turns.ts';
 
 /** Length of the period whose fires are in memory. The next read follows after half of it. */
 const horizonMs = 10_000;

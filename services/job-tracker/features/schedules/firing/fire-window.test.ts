@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { ScheduleRow } from '../../../store/schedule-store.js';
-import { FireWindow } from './fire-window.js';
+import type { ScheduleRow } from '../../../store/schedule-store.ts';
+import { FireWindow } from './fire-window.ts';
 
 function row(sched: number, nextAt: number | undefined, version = 1): ScheduleRow {
   return {

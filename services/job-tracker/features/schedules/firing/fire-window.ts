@@ -1,5 +1,5 @@
-import type { ScheduleKey, ScheduleRow } from '../../../store/schedule-store.js';
-import { taskName } from './guarded-runs.js';
+import type { ScheduleKey, ScheduleRow } from '../../../store/schedule-store.ts';
+import { taskName } from './guarded-runs.ts';
 
 /** A schedule that fires. */
 export type FiringRow = ScheduleRow & { nextAt: number };

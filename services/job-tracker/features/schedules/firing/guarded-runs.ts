@@ -1,5 +1,5 @@
-import type { GuardedRun } from '../../../store/schedule-store.js';
-import { isManual, isGuarded, taskIdOf, type TaskKey } from '../../../store/task-key.js';
+import type { GuardedRun } from '../../../store/schedule-store.ts';
+import { isManual, isGuarded, taskIdOf, type TaskKey } from '../../../store/task-key.ts';
 
 /** A live run in the memory of the owner. */
 export interface OwnedRun extends Pick<GuardedRun, 'id' | 'taskKey' | 'phase'> {

@@ -1,9 +1,9 @@
-import type { Clock } from '../../../../../shared/time/clock.js';
-import type { CommitPipeline } from '../../../core/queue/commit-pipeline.js';
-import type { FollowCommits } from '../../../core/queue/follow-commits.js';
-import type { OwnedGroups } from '../../../core/queue/owned-groups.js';
-import type { UnguardedRuns } from './unguarded-runs.js';
-import { countUnheld, type GuardedTask, type OwnedRun } from './guarded-runs.js';
+import type { Clock } from '../../../../../shared/time/clock.ts';
+import type { CommitPipeline } from '../../../core/queue/commit-pipeline.ts';
+import type { FollowCommits } from '../../../core/queue/follow-commits.ts';
+import type { OwnedGroups } from '../../../core/queue/owned-groups.ts';
+import type { UnguardedRuns } from './unguarded-runs.ts';
+import { countUnheld, type GuardedTask, type OwnedRun } from './guarded-runs.ts';
 
 const retryMs = 500;
 

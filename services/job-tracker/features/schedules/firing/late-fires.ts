@@ -1,6 +1,6 @@
-import type { ScheduleKey, ScheduleRow } from '../../../store/schedule-store.js';
-import { type FiringRow, isFiring, type UpcomingFire } from './fire-window.js';
-import { taskName } from './guarded-runs.js';
+import type { ScheduleKey, ScheduleRow } from '../../../store/schedule-store.ts';
+import { type FiringRow, isFiring, type UpcomingFire } from './fire-window.ts';
+import { taskName } from './guarded-runs.ts';
 
 /** A pass through the late schedules in the store. */
 interface Round {

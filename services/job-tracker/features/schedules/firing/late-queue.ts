@@ -1,5 +1,5 @@
-import { FairQueue, type Queued } from '../../../core/queue/fair-queue.js';
-import type { UpcomingFire } from './fire-window.js';
+import { FairQueue, type Queued } from '../../../core/queue/fair-queue.ts';
+import type { UpcomingFire } from './fire-window.ts';
 
 /** A late schedule with its owner. */
 export interface Turn<T> extends Queued {

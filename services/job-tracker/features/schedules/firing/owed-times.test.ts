@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { grid } from '../../../../../shared/schedule/grid.js';
-import type { Timetable } from '../../../../../shared/schedule/timetable.js';
-import { maxCountedTimes, maxMissedRows, owedTimes } from './owed-times.js';
+import { grid } from '../../../../../shared/schedule/grid.ts';
+import type { Timetable } from '../../../../../shared/schedule/timetable.ts';
+import { maxCountedTimes, maxMissedRows, owedTimes } from './owed-times.ts';
 
 const second = grid(0, 1_000);
 const threshold = 60_000;

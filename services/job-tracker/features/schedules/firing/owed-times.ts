@@ -1,4 +1,4 @@
-import type { Timetable } from '../../../../../shared/schedule/timetable.js';
+import type { Timetable } from '../../../../../shared/schedule/timetable.ts';
 
 /** Maximum missed times that get a row each. */
 export const maxMissedRows = 1_000;

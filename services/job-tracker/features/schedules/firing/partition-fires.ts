@@ -1,9 +1,9 @@
-import type { OwnedPartition } from '../../../core/queue/owned-groups.js';
-import type { ScheduleRow } from '../../../store/schedule-store.js';
-import { LateFires } from './late-fires.js';
-import { type FiringRow, FireWindow, isFiring, type UpcomingFire } from './fire-window.js';
-import { taskName } from './guarded-runs.js';
-import type { LateQueue } from './late-queue.js';
+import type { OwnedPartition } from '../../../core/queue/owned-groups.ts';
+import type { ScheduleRow } from '../../../store/schedule-store.ts';
+import { LateFires } from './late-fires.ts';
+import { type FiringRow, FireWindow, isFiring, type UpcomingFire } from './fire-window.ts';
+import { taskName } from './guarded-runs.ts';
+import type { LateQueue } from './late-queue.ts';
 
 /** Delay in milliseconds from which a schedule takes turns with all late ones. */
 const lateMs = 1_000;

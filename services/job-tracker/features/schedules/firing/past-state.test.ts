@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import type { Job } from '../../../../../shared/grpc/generated/lts/v1/Job.js';
-import { encodeJob } from '../../../../../shared/grpc/codecs/job-codec.js';
-import { newId } from '../../../../../shared/ids.js';
-import { checkJob } from '../../../../../shared/job/check-job.js';
-import { pastState } from './past-state.js';
+import type { Job } from '../../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { encodeJob } from '../../../../../shared/grpc/codecs/job-codec.ts';
+import { newId } from '../../../../../shared/ids.ts';
+import { checkJob } from '../../../../../shared/job/check-job.ts';
+import { pastState } from './past-state.ts';
 
 const start = Date.UTC(2030, 0, 1);
 const minute = 60_000;

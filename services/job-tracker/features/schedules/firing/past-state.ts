@@ -1,8 +1,8 @@
-import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.js';
-import { timeOfId } from '../../../../../shared/ids.js';
-import { planOf, timetableOf } from '../../../../../shared/schedule/schedule-plan.js';
-import { spreadOf } from '../../../../../shared/schedule/spread.js';
-import type { PastSchedule } from '../../../store/schedule-store.js';
+import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.ts';
+import { timeOfId } from '../../../../../shared/ids.ts';
+import { planOf, timetableOf } from '../../../../../shared/schedule/schedule-plan.ts';
+import { spreadOf } from '../../../../../shared/schedule/spread.ts';
+import type { PastSchedule } from '../../../store/schedule-store.ts';
 
 /**
  * Returns how a schedule has ended. The store does not keep that, so it follows from whether the schedule had a time

@@ -1,9 +1,9 @@
-import { lruCache } from '../../../../../shared/lru-cache.js';
-import { planFromText, type SchedulePlan, timetableOf } from '../../../../../shared/schedule/schedule-plan.js';
-import { spreadOf } from '../../../../../shared/schedule/spread.js';
-import type { Timetable } from '../../../../../shared/schedule/timetable.js';
-import type { ScheduleRow } from '../../../store/schedule-store.js';
-import { taskName } from './guarded-runs.js';
+import { lruCache } from '../../../../../shared/lru-cache.ts';
+import { planFromText, type SchedulePlan, timetableOf } from '../../../../../shared/schedule/schedule-plan.ts';
+import { spreadOf } from '../../../../../shared/schedule/spread.ts';
+import type { Timetable } from '../../../../../shared/schedule/timetable.ts';
+import type { ScheduleRow } from '../../../store/schedule-store.ts';
+import { taskName } from './guarded-runs.ts';
 
 /** A parsed plan with its timetable. */
 export interface ReadPlan {

@@ -1,16 +1,16 @@
-import { formatRange } from '../../../../../shared/calendar/day-ranges.js';
-import { OpenTimetable } from '../../../../../shared/calendar/open-timetable.js';
-import { entryNameCheck } from '../../../../../shared/catalog/field-checks.js';
-import type { ReceivedOf, ReplyOf } from '../../../../../shared/grpc/methods.js';
-import { refuse, text } from '../../../../../shared/job/field-checks.js';
-import { calendarPlanOf } from '../../../../../shared/schedule/calendar-plan.js';
-import { formatDate, monthLength, parseDate, toCivilDate } from '../../../../../shared/schedule/civil-date.js';
-import { cron } from '../../../../../shared/schedule/cron.js';
-import { eachFire, type PreviewedFire } from '../../../../../shared/schedule/preview.js';
-import { cronTimes } from '../../../../../shared/schedule/schedule-plan.js';
-import type { Clock } from '../../../../../shared/time/clock.js';
-import { timeSlices } from '../../../../../shared/time/time-slices.js';
-import type { Calendars } from '../calendars/calendars.js';
+import { formatRange } from '../../../../../shared/calendar/day-ranges.ts';
+import { OpenTimetable } from '../../../../../shared/calendar/open-timetable.ts';
+import { entryNameCheck } from '../../../../../shared/catalog/field-checks.ts';
+import type { ReceivedOf, ReplyOf } from '../../../../../shared/grpc/methods.ts';
+import { refuse, text } from '../../../../../shared/job/field-checks.ts';
+import { calendarPlanOf } from '../../../../../shared/schedule/calendar-plan.ts';
+import { formatDate, monthLength, parseDate, toCivilDate } from '../../../../../shared/schedule/civil-date.ts';
+import { cron } from '../../../../../shared/schedule/cron.ts';
+import { eachFire, type PreviewedFire } from '../../../../../shared/schedule/preview.ts';
+import { cronTimes } from '../../../../../shared/schedule/schedule-plan.ts';
+import type { Clock } from '../../../../../shared/time/clock.ts';
+import { timeSlices } from '../../../../../shared/time/time-slices.ts';
+import type { Calendars } from '../calendars/calendars.ts';
 
 /** Returns the next times of an expression. */
 export async function previewSchedule(

@@ -1,8 +1,8 @@
-import { type SchedulePlan, timesWithoutBounds } from '../../../../../shared/schedule/schedule-plan.js';
-import { spreadOf } from '../../../../../shared/schedule/spread.js';
-import type { Timetable } from '../../../../../shared/schedule/timetable.js';
-import type { ScheduleRow } from '../../../store/schedule-store.js';
-import { type RanRecord, setBackMark } from '../../../store/ran-record.js';
+import { type SchedulePlan, timesWithoutBounds } from '../../../../../shared/schedule/schedule-plan.ts';
+import { spreadOf } from '../../../../../shared/schedule/spread.ts';
+import type { Timetable } from '../../../../../shared/schedule/timetable.ts';
+import type { ScheduleRow } from '../../../store/schedule-store.ts';
+import { type RanRecord, setBackMark } from '../../../store/ran-record.ts';
 
 /** Successive scheduled times that have run. */
 interface Series {

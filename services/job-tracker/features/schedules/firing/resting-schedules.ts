@@ -1,10 +1,10 @@
-import type { Clock } from '../../../../../shared/time/clock.js';
-import type { CommitPipeline, Settle } from '../../../core/queue/commit-pipeline.js';
-import type { OwnedGroups } from '../../../core/queue/owned-groups.js';
-import type { Alter, Fire, ScheduleRow } from '../../../store/schedule-store.js';
-import { oneTime } from '../../../store/ran-record.js';
-import { type GuardedRuns, hasScheduledRun, taskName } from './guarded-runs.js';
-import type { PlanCache } from './plan-cache.js';
+import type { Clock } from '../../../../../shared/time/clock.ts';
+import type { CommitPipeline, Settle } from '../../../core/queue/commit-pipeline.ts';
+import type { OwnedGroups } from '../../../core/queue/owned-groups.ts';
+import type { Alter, Fire, ScheduleRow } from '../../../store/schedule-store.ts';
+import { oneTime } from '../../../store/ran-record.ts';
+import { type GuardedRuns, hasScheduledRun, taskName } from './guarded-runs.ts';
+import type { PlanCache } from './plan-cache.ts';
 
 const retryMs = 500;
 /** Approximate size of a change of the next time. */

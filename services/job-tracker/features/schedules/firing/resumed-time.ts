@@ -1,8 +1,8 @@
-import { LtsError } from '../../../../../shared/errors/lts-error.js';
-import type { Timetable } from '../../../../../shared/schedule/timetable.js';
-import type { ScheduleRow } from '../../../store/schedule-store.js';
-import type { ReadPlan } from './plan-cache.js';
-import { RanTimes } from './ran-times.js';
+import { LtsError } from '../../../../../shared/errors/lts-error.ts';
+import type { Timetable } from '../../../../../shared/schedule/timetable.ts';
+import type { ScheduleRow } from '../../../store/schedule-store.ts';
+import type { ReadPlan } from './plan-cache.ts';
+import { RanTimes } from './ran-times.ts';
 
 /** Returns when a schedule fires next if it is resumed now. Throws NEVER_FIRES. */
 export function resumedTime(row: ScheduleRow, { plan, timetable }: ReadPlan, now: number): number {

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { LtsError } from '../../../../../shared/errors/lts-error.js';
-import { silentLogger } from '../../../../../shared/log/logger.js';
-import { VirtualClock } from '../../../../../test/kit/virtual-clock.js';
-import { OwnedGroups } from '../../../core/queue/owned-groups.js';
-import type { GuardedRun } from '../../../store/schedule-store.js';
-import { runKey } from '../../../store/task-key.js';
-import { UnguardedRuns } from './unguarded-runs.js';
-import { GuardedRuns } from './guarded-runs.js';
+import { LtsError } from '../../../../../shared/errors/lts-error.ts';
+import { silentLogger } from '../../../../../shared/log/logger.ts';
+import { VirtualClock } from '../../../../../test/kit/virtual-clock.ts';
+import { OwnedGroups } from '../../../core/queue/owned-groups.ts';
+import type { GuardedRun } from '../../../store/schedule-store.ts';
+import { runKey } from '../../../store/task-key.ts';
+import { UnguardedRuns } from './unguarded-runs.ts';
+import { GuardedRuns } from './guarded-runs.ts';
 
 const task = { nodeGroup: 'g', taskId: 't' };
 const run = (seq: number, guarded: boolean): GuardedRun => ({

@@ -1,10 +1,10 @@
-import { type LtsError, toLtsError } from '../../../../../shared/errors/lts-error.js';
-import type { Logger } from '../../../../../shared/log/logger.js';
-import type { Clock } from '../../../../../shared/time/clock.js';
-import type { OwnedGroups, OwnedPartition } from '../../../core/queue/owned-groups.js';
-import type { QueueStore } from '../../../store/queue-store.js';
-import type { GuardedRun, ScheduleRow } from '../../../store/schedule-store.js';
-import type { GuardedRuns } from './guarded-runs.js';
+import { type LtsError, toLtsError } from '../../../../../shared/errors/lts-error.ts';
+import type { Logger } from '../../../../../shared/log/logger.ts';
+import type { Clock } from '../../../../../shared/time/clock.ts';
+import type { OwnedGroups, OwnedPartition } from '../../../core/queue/owned-groups.ts';
+import type { QueueStore } from '../../../store/queue-store.ts';
+import type { GuardedRun, ScheduleRow } from '../../../store/schedule-store.ts';
+import type { GuardedRuns } from './guarded-runs.ts';
 
 /** Maximum number of runs in memory for one task. When they have ended, the next ones are read. */
 const maxKeptTasks = 1_000;

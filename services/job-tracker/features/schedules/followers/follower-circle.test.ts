@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { encodeJob } from '../../../../../shared/grpc/codecs/job-codec.js';
-import type { ScheduleRow } from '../../../store/schedule-store.js';
-import { refuseCircle } from './follower-circle.js';
+import { encodeJob } from '../../../../../shared/grpc/codecs/job-codec.ts';
+import type { ScheduleRow } from '../../../store/schedule-store.ts';
+import { refuseCircle } from './follower-circle.ts';
 
 const followers: Record<string, string[]> = { b: ['x', 'c'], c: ['a'], x: ['b'] };
 const status = {

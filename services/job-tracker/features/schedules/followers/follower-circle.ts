@@ -1,7 +1,7 @@
-import { invalidField } from '../../../../../shared/errors/lts-error.js';
-import type { Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.js';
-import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.js';
-import type { WithStatus } from '../../../store/status-store.js';
+import { invalidField } from '../../../../../shared/errors/lts-error.ts';
+import type { Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.ts';
+import type { WithStatus } from '../../../store/status-store.ts';
 
 /** Maximum number of schedules that the search for a circle visits. */
 const maxVisitedSchedules = 1_000;

@@ -2,11 +2,11 @@
  * The id of a follower's run follows from its leaders, so that a result that comes again makes no second run. It has the
  * time of their ids. If that is older than the retention, it gets the present time, and a search finds the first run.
  */
-import { derivedId, timeOfId } from '../../../../../shared/ids.js';
-import { isTooOld } from '../../../core/queue/old-id.js';
-import { runPages } from '../../../store/find-runs.js';
-import type { ScheduleRow } from '../../../store/schedule-store.js';
-import type { WithStatus } from '../../../store/status-store.js';
+import { derivedId, timeOfId } from '../../../../../shared/ids.ts';
+import { isTooOld } from '../../../core/queue/old-id.ts';
+import { runPages } from '../../../store/find-runs.ts';
+import type { ScheduleRow } from '../../../store/schedule-store.ts';
+import type { WithStatus } from '../../../store/status-store.ts';
 
 export interface FollowerStart {
   follower: Pick<ScheduleRow, 'nodeGroup' | 'taskId'>;

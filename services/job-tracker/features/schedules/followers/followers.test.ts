@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import type { Job } from '../../../../../shared/grpc/generated/lts/v1/Job.js';
-import { encodeJob } from '../../../../../shared/grpc/codecs/job-codec.js';
-import { newId } from '../../../../../shared/ids.js';
-import { silentLogger } from '../../../../../shared/log/logger.js';
-import type { Execution } from '../../../core/queue/owned-groups.js';
-import { RepairLocks } from '../../../core/history/repair-locks.js';
-import type { ScheduleRow } from '../../../store/schedule-store.js';
-import type { InstanceFilter, InstanceRow } from '../../../store/status-store.js';
-import { Followers } from './followers.js';
+import type { Job } from '../../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { encodeJob } from '../../../../../shared/grpc/codecs/job-codec.ts';
+import { newId } from '../../../../../shared/ids.ts';
+import { silentLogger } from '../../../../../shared/log/logger.ts';
+import type { Execution } from '../../../core/queue/owned-groups.ts';
+import { RepairLocks } from '../../../core/history/repair-locks.ts';
+import type { ScheduleRow } from '../../../store/schedule-store.ts';
+import type { InstanceFilter, InstanceRow } from '../../../store/status-store.ts';
+import { Followers } from './followers.ts';
 
 /** A store with the runs of a few schedules, newest last, on which followers begin. */
 function open(schedules: Record<string, Job>): {

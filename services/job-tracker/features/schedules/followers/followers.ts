@@ -1,25 +1,25 @@
-import { toLtsError } from '../../../../../shared/errors/lts-error.js';
-import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.js';
-import type { Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.js';
-import { maxRepeats } from '../../../../../shared/job/repeats.js';
-import type { Logger } from '../../../../../shared/log/logger.js';
-import type { Clock } from '../../../../../shared/time/clock.js';
-import type { ObstacleStore } from '../../../core/history/done-work.js';
-import type { ScheduleControl } from '../edits/schedule-control.js';
-import type { Execution } from '../../../core/queue/owned-groups.js';
-import type { RepairLocks } from '../../../core/history/repair-locks.js';
-import { haveSameData } from '../../../core/history/same-data.js';
-import { findPart } from '../../../core/queue/find-part.js';
+import { toLtsError } from '../../../../../shared/errors/lts-error.ts';
+import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.ts';
+import type { Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { maxRepeats } from '../../../../../shared/job/repeats.ts';
+import type { Logger } from '../../../../../shared/log/logger.ts';
+import type { Clock } from '../../../../../shared/time/clock.ts';
+import type { ObstacleStore } from '../../../core/history/done-work.ts';
+import type { ScheduleControl } from '../edits/schedule-control.ts';
+import type { Execution } from '../../../core/queue/owned-groups.ts';
+import type { RepairLocks } from '../../../core/history/repair-locks.ts';
+import { haveSameData } from '../../../core/history/same-data.ts';
+import { findPart } from '../../../core/queue/find-part.ts';
 import {
   type PeriodRule,
   periodRuleOf,
   unitOfPeriod,
   zonesDisagree,
-} from '../../../../../shared/calendar/data-period.js';
-import { isOncePerPeriod } from '../periods/periods.js';
-import { mayBeOpen } from '../periods/open-slots.js';
-import { parseLedger } from '../periods/stored-ledger.js';
-import type { ScheduleRow } from '../../../store/schedule-store.js';
+} from '../../../../../shared/calendar/data-period.ts';
+import { isOncePerPeriod } from '../periods/periods.ts';
+import { mayBeOpen } from '../periods/open-slots.ts';
+import { parseLedger } from '../periods/stored-ledger.ts';
+import type { ScheduleRow } from '../../../store/schedule-store.ts';
 import {
   closesPeriod,
   followedTime,
@@ -28,10 +28,10 @@ import {
   periodOfRow,
   type RunPeriod,
   runPeriodOf,
-} from '../../../core/reads/run-periods.js';
-import { withFollowerId } from './follower-id.js';
-import { join, type Joined, type JoinStore, type Leader, newest } from './join.js';
-import { misnamedSchedule } from './misnamed-schedules.js';
+} from '../../../core/reads/run-periods.ts';
+import { withFollowerId } from './follower-id.ts';
+import { join, type Joined, type JoinStore, type Leader, newest } from './join.ts';
+import { misnamedSchedule } from './misnamed-schedules.ts';
 
 /** Number of schedules behind a follower from which the search for a data period goes no deeper. */
 const maxSearchedFollowers = 100;

@@ -9,15 +9,15 @@ import {
   startOfUnit,
   unitOf,
   unitOfPeriod,
-} from '../../../../../shared/calendar/data-period.js';
-import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.js';
-import { planFromText, timesWithoutBounds } from '../../../../../shared/schedule/schedule-plan.js';
-import { spreadOf } from '../../../../../shared/schedule/spread.js';
-import { zoneOf } from '../../../../../shared/schedule/zone.js';
-import { keptRuns, type LastRun, type RunPeriod, withPeriods } from '../../../core/reads/run-periods.js';
-import { runPages } from '../../../store/find-runs.js';
-import type { ScheduleRow } from '../../../store/schedule-store.js';
-import type { WithStatus } from '../../../store/status-store.js';
+} from '../../../../../shared/calendar/data-period.ts';
+import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.ts';
+import { planFromText, timesWithoutBounds } from '../../../../../shared/schedule/schedule-plan.ts';
+import { spreadOf } from '../../../../../shared/schedule/spread.ts';
+import { zoneOf } from '../../../../../shared/schedule/zone.ts';
+import { keptRuns, type LastRun, type RunPeriod, withPeriods } from '../../../core/reads/run-periods.ts';
+import { runPages } from '../../../store/find-runs.ts';
+import type { ScheduleRow } from '../../../store/schedule-store.ts';
+import type { WithStatus } from '../../../store/status-store.ts';
 
 export type JoinStore = WithStatus<
   'listInstances' | 'findSchedule' | 'listSchedules' | 'findJobs' | 'findLastRuns' | 'findPastPeriods'

@@ -1,5 +1,5 @@
-import { hashedTaskIds } from '../../../../../shared/job/names/hashed-names.js';
-import type { WithStatus } from '../../../store/status-store.js';
+import { hashedTaskIds } from '../../../../../shared/job/names/hashed-names.ts';
+import type { WithStatus } from '../../../store/status-store.ts';
 
 /**
  * `followers` and `follows_all` hold exact task ids. Returns what is wrong with the first of these names that is only the

@@ -1,12 +1,12 @@
 /** Finds the schedules whose last run has not done its work. */
-import { lruCache } from '../../../../../shared/lru-cache.js';
-import { newestRuns, runPages } from '../../../store/find-runs.js';
-import { type GroupChoice, isChosen } from '../../../store/group-choice.js';
-import type { ScheduleRow } from '../../../store/schedule-store.js';
-import type { InstanceRow, WithStatus } from '../../../store/status-store.js';
-import { failedStates } from '../../../core/reads/failure-cause.js';
-import { partSchedules } from './part-schedules.js';
-import { stepCountsOf } from '../../../core/reads/step-counts.js';
+import { lruCache } from '../../../../../shared/lru-cache.ts';
+import { newestRuns, runPages } from '../../../store/find-runs.ts';
+import { type GroupChoice, isChosen } from '../../../store/group-choice.ts';
+import type { ScheduleRow } from '../../../store/schedule-store.ts';
+import type { InstanceRow, WithStatus } from '../../../store/status-store.ts';
+import { failedStates } from '../../../core/reads/failure-cause.ts';
+import { partSchedules } from './part-schedules.ts';
+import { stepCountsOf } from '../../../core/reads/step-counts.ts';
 
 type Store = WithStatus<'listInstances' | 'findSchedule' | 'findInstance' | 'findJobs' | 'listByIds'>;
 

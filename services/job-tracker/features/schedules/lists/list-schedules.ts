@@ -1,20 +1,20 @@
-import { GroupSet } from '../../../../../shared/access/group-set.js';
-import { invalidField } from '../../../../../shared/errors/lts-error.js';
-import { quoted } from '../../../../../shared/errors/quoted.js';
-import type { ListSchedulesRequest__Output } from '../../../../../shared/grpc/generated/lts/v1/ListSchedulesRequest.js';
-import type { ListSchedulesResponse } from '../../../../../shared/grpc/generated/lts/v1/ListSchedulesResponse.js';
-import type { Calendars } from '../calendars/calendars.js';
-import type { GroupChoice } from '../../../store/group-choice.js';
-import type { ScheduleRow } from '../../../store/schedule-store.js';
-import type { WithStatus } from '../../../store/status-store.js';
-import { chosenGroups } from '../../../core/reads/chosen-groups.js';
-import { failingSchedules } from './failing-schedules.js';
-import { type SearchClock, searchReads } from '../../../core/reads/paging.js';
-import { fromPageToken, toListedSchedule, toPageToken } from './schedule-views.js';
-import { TextSearch } from '../../../core/reads/text-search.js';
-import { type JobTexts, schedulesWithTexts } from '../../../core/reads/titles.js';
-import { listed, withJobs } from '../../../core/reads/with-jobs.js';
-import { pageSize } from '../../../../../shared/grpc/pages.js';
+import { GroupSet } from '../../../../../shared/access/group-set.ts';
+import { invalidField } from '../../../../../shared/errors/lts-error.ts';
+import { quoted } from '../../../../../shared/errors/quoted.ts';
+import type { ListSchedulesRequest__Output } from '../../../../../shared/grpc/generated/lts/v1/ListSchedulesRequest.ts';
+import type { ListSchedulesResponse } from '../../../../../shared/grpc/generated/lts/v1/ListSchedulesResponse.ts';
+import type { Calendars } from '../calendars/calendars.ts';
+import type { GroupChoice } from '../../../store/group-choice.ts';
+import type { ScheduleRow } from '../../../store/schedule-store.ts';
+import type { WithStatus } from '../../../store/status-store.ts';
+import { chosenGroups } from '../../../core/reads/chosen-groups.ts';
+import { failingSchedules } from './failing-schedules.ts';
+import { type SearchClock, searchReads } from '../../../core/reads/paging.ts';
+import { fromPageToken, toListedSchedule, toPageToken } from './schedule-views.ts';
+import { TextSearch } from '../../../core/reads/text-search.ts';
+import { type JobTexts, schedulesWithTexts } from '../../../core/reads/titles.ts';
+import { listed, withJobs } from '../../../core/reads/with-jobs.ts';
+import { pageSize } from '../../../../../shared/grpc/pages.ts';
 
 type Store = WithStatus<
   'listSchedules' | 'listNextSchedules' | 'findSchedule' | 'listInstances' | 'findInstance' | 'findJobs' | 'listByIds'

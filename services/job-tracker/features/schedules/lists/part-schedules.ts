@@ -1,6 +1,6 @@
-import { lruCache } from '../../../../../shared/lru-cache.js';
-import type { InstanceRow, WithStatus } from '../../../store/status-store.js';
-import { enclosingRunOf } from '../../../core/reads/enclosing-run.js';
+import { lruCache } from '../../../../../shared/lru-cache.ts';
+import type { InstanceRow, WithStatus } from '../../../store/status-store.ts';
+import { enclosingRunOf } from '../../../core/reads/enclosing-run.ts';
 
 /** Maximum number of runs that one search reads. The next search goes on from the cache. */
 const maxReads = 500;

@@ -1,12 +1,12 @@
-import { LtsError } from '../../../../../shared/errors/lts-error.js';
-import type { ListScheduleVersionsRequest__Output } from '../../../../../shared/grpc/generated/lts/v1/ListScheduleVersionsRequest.js';
-import type { ListScheduleVersionsResponse } from '../../../../../shared/grpc/generated/lts/v1/ListScheduleVersionsResponse.js';
-import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.js';
-import { changedSecrets, withoutSecrets } from '../../../../../shared/job/built-in-jobs.js';
-import type { WithAudit } from '../../../store/audit-store.js';
-import type { PastDefinition } from '../../../store/schedule-store.js';
-import type { WithStatus } from '../../../store/status-store.js';
-import type { Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.js';
+import { LtsError } from '../../../../../shared/errors/lts-error.ts';
+import type { ListScheduleVersionsRequest__Output } from '../../../../../shared/grpc/generated/lts/v1/ListScheduleVersionsRequest.ts';
+import type { ListScheduleVersionsResponse } from '../../../../../shared/grpc/generated/lts/v1/ListScheduleVersionsResponse.ts';
+import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.ts';
+import { changedSecrets, withoutSecrets } from '../../../../../shared/job/built-in-jobs.ts';
+import type { WithAudit } from '../../../store/audit-store.ts';
+import type { PastDefinition } from '../../../store/schedule-store.ts';
+import type { WithStatus } from '../../../store/status-store.ts';
+import type { Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.ts';
 
 /** Maximum number of audit records that are read to find the authors of changes. */
 const maxRecords = 1_000;

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import type { Job } from '../../../../../shared/grpc/generated/lts/v1/Job.js';
-import { encodeJob } from '../../../../../shared/grpc/codecs/job-codec.js';
-import { planOf, planToText } from '../../../../../shared/schedule/schedule-plan.js';
-import type { ScheduleRow } from '../../../store/schedule-store.js';
-import { fromPageToken, toPageToken, toSchedule } from './schedule-views.js';
+import type { Job } from '../../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { encodeJob } from '../../../../../shared/grpc/codecs/job-codec.ts';
+import { planOf, planToText } from '../../../../../shared/schedule/schedule-plan.ts';
+import type { ScheduleRow } from '../../../store/schedule-store.ts';
+import { fromPageToken, toPageToken, toSchedule } from './schedule-views.ts';
 
 const now = 1_700_000_000_000;
 const name = { task_id: 'a task', node_group: 'g' };

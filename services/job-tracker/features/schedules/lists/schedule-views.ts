@@ -1,17 +1,17 @@
-import { invalidField } from '../../../../../shared/errors/lts-error.js';
-import { nameOfBounds } from '../../../../../shared/calendar/period-names.js';
-import { quoted } from '../../../../../shared/errors/quoted.js';
-import type { Job } from '../../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { Schedule } from '../../../../../shared/grpc/generated/lts/v1/Schedule.js';
-import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.js';
-import { withoutSecrets } from '../../../../../shared/job/built-in-jobs.js';
-import { groupForm } from '../../../../../shared/job/job-names.js';
-import { isTaskId } from '../../../../../shared/job/names/name-rule.js';
-import { neverAt } from '../../../../../shared/schedule/never.js';
-import { planFromText, type SchedulePlan } from '../../../../../shared/schedule/schedule-plan.js';
-import type { PastSchedule, ScheduleRow } from '../../../store/schedule-store.js';
-import type { LastRun } from '../../../core/reads/run-periods.js';
-import { pastState } from '../firing/past-state.js';
+import { invalidField } from '../../../../../shared/errors/lts-error.ts';
+import { nameOfBounds } from '../../../../../shared/calendar/period-names.ts';
+import { quoted } from '../../../../../shared/errors/quoted.ts';
+import type { Job } from '../../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { Schedule } from '../../../../../shared/grpc/generated/lts/v1/Schedule.ts';
+import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.ts';
+import { withoutSecrets } from '../../../../../shared/job/built-in-jobs.ts';
+import { groupForm } from '../../../../../shared/job/job-names.ts';
+import { isTaskId } from '../../../../../shared/job/names/name-rule.ts';
+import { neverAt } from '../../../../../shared/schedule/never.ts';
+import { planFromText, type SchedulePlan } from '../../../../../shared/schedule/schedule-plan.ts';
+import type { PastSchedule, ScheduleRow } from '../../../store/schedule-store.ts';
+import type { LastRun } from '../../../core/reads/run-periods.ts';
+import { pastState } from '../firing/past-state.ts';
 
 /** Converts a stored schedule to its message. Without the job's bytes it has only the job's name and timing. */
 export function toSchedule(row: ScheduleRow, nextTimes: number[] = []): Schedule {

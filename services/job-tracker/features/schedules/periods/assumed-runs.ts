@@ -9,23 +9,23 @@ import {
   startOfUnit,
   unitFor,
   unitOf,
-} from '../../../../../shared/calendar/data-period.js';
-import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.js';
-import type { Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.js';
-import { formatInstant } from '../../../../../shared/schedule/instant.js';
-import { isNever, neverAt } from '../../../../../shared/schedule/never.js';
-import { planFromText, planOf, timesWithoutBounds } from '../../../../../shared/schedule/schedule-plan.js';
-import { spreadOf } from '../../../../../shared/schedule/spread.js';
-import { zoneOf } from '../../../../../shared/schedule/zone.js';
-import type { ObstacleStore } from '../../../core/history/done-work.js';
-import type { ScheduleRow } from '../../../store/schedule-store.js';
-import type { InstanceRow, WithStatus } from '../../../store/status-store.js';
-import { RanTimes } from '../firing/ran-times.js';
-import { findLeaders } from './find-leaders.js';
-import { formerJob } from './former-job.js';
-import { closesPeriod, keptRuns, type LastRun, periodOfRow } from '../../../core/reads/run-periods.js';
-import { kindOf, slotsOf } from './slots.js';
-import type { EnteredRun } from './stored-ledger.js';
+} from '../../../../../shared/calendar/data-period.ts';
+import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.ts';
+import type { Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { formatInstant } from '../../../../../shared/schedule/instant.ts';
+import { isNever, neverAt } from '../../../../../shared/schedule/never.ts';
+import { planFromText, planOf, timesWithoutBounds } from '../../../../../shared/schedule/schedule-plan.ts';
+import { spreadOf } from '../../../../../shared/schedule/spread.ts';
+import { zoneOf } from '../../../../../shared/schedule/zone.ts';
+import type { ObstacleStore } from '../../../core/history/done-work.ts';
+import type { ScheduleRow } from '../../../store/schedule-store.ts';
+import type { InstanceRow, WithStatus } from '../../../store/status-store.ts';
+import { RanTimes } from '../firing/ran-times.ts';
+import { findLeaders } from './find-leaders.ts';
+import { formerJob } from './former-job.ts';
+import { closesPeriod, keptRuns, type LastRun, periodOfRow } from '../../../core/reads/run-periods.ts';
+import { kindOf, slotsOf } from './slots.ts';
+import type { EnteredRun } from './stored-ledger.ts';
 
 export type AssumedStore = ObstacleStore & WithStatus<'listDefinitions' | 'findLastRuns' | 'listSchedules'>;
 

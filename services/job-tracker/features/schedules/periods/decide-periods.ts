@@ -1,14 +1,14 @@
-import { nameOfPeriod } from '../../../../../shared/calendar/data-period.js';
-import { maxShiftDays } from '../../../../../shared/schedule/next-local.js';
-import type { PassedTime, ScheduleRow } from '../../../store/schedule-store.js';
-import { isManual } from '../../../store/task-key.js';
-import { firingTimes } from '../calendars/calendars.js';
-import { decideFire, decideOverdue, type DueSchedule, type FireDecision, lastAtAfter } from '../firing/decide-fire.js';
-import type { Ledger } from './ledger.js';
-import type { Occurrence, SlotTime } from './period-times.js';
-import { ledgerOf, type PeriodFacts } from './periods.js';
-import { jobFor } from '../../../core/reads/run-periods.js';
-import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.js';
+import { nameOfPeriod } from '../../../../../shared/calendar/data-period.ts';
+import { maxShiftDays } from '../../../../../shared/schedule/next-local.ts';
+import type { PassedTime, ScheduleRow } from '../../../store/schedule-store.ts';
+import { isManual } from '../../../store/task-key.ts';
+import { firingTimes } from '../calendars/calendars.ts';
+import { decideFire, decideOverdue, type DueSchedule, type FireDecision, lastAtAfter } from '../firing/decide-fire.ts';
+import type { Ledger } from './ledger.ts';
+import type { Occurrence, SlotTime } from './period-times.ts';
+import { ledgerOf, type PeriodFacts } from './periods.ts';
+import { jobFor } from '../../../core/reads/run-periods.ts';
+import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.ts';
 
 /** Maximum overdue slots of one fire. */
 const maxOverdue = 100;

@@ -1,16 +1,16 @@
-import { type PeriodRule, unitOfPeriod } from '../../../../../shared/calendar/data-period.js';
-import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.js';
-import { isNever } from '../../../../../shared/schedule/never.js';
-import { planOf } from '../../../../../shared/schedule/schedule-plan.js';
-import { spreadOf } from '../../../../../shared/schedule/spread.js';
-import type { ObstacleStore } from '../../../core/history/done-work.js';
-import { newestRuns } from '../../../store/find-runs.js';
-import type { ScheduleRow } from '../../../store/schedule-store.js';
-import type { InstanceRow, WithStatus } from '../../../store/status-store.js';
-import { hasLeftOpen } from './open-slots.js';
-import { closesPeriod, keptRuns, type LastRun, periodOfRow } from '../../../core/reads/run-periods.js';
-import { SlotSet } from './slot-set.js';
-import { kindOf, slotsOf } from './slots.js';
+import { type PeriodRule, unitOfPeriod } from '../../../../../shared/calendar/data-period.ts';
+import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.ts';
+import { isNever } from '../../../../../shared/schedule/never.ts';
+import { planOf } from '../../../../../shared/schedule/schedule-plan.ts';
+import { spreadOf } from '../../../../../shared/schedule/spread.ts';
+import type { ObstacleStore } from '../../../core/history/done-work.ts';
+import { newestRuns } from '../../../store/find-runs.ts';
+import type { ScheduleRow } from '../../../store/schedule-store.ts';
+import type { InstanceRow, WithStatus } from '../../../store/status-store.ts';
+import { hasLeftOpen } from './open-slots.ts';
+import { closesPeriod, keptRuns, type LastRun, periodOfRow } from '../../../core/reads/run-periods.ts';
+import { SlotSet } from './slot-set.ts';
+import { kindOf, slotsOf } from './slots.ts';
 import {
   type EnteredRun,
   type Inherited,
@@ -20,7 +20,7 @@ import {
   newestEntered,
   parseLedger,
   type StoredLedger,
-} from './stored-ledger.js';
+} from './stored-ledger.ts';
 
 export type EarlierStore = ObstacleStore & WithStatus<'listInstances' | 'findPastPeriods'>;
 

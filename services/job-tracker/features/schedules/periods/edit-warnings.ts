@@ -1,9 +1,9 @@
-import { firstTimeFor, nameOfPeriod, type PeriodRule } from '../../../../../shared/calendar/data-period.js';
-import { formatInstant } from '../../../../../shared/schedule/instant.js';
-import { neverAt } from '../../../../../shared/schedule/never.js';
-import type { Ledger } from './ledger.js';
-import type { PeriodTimes } from './period-times.js';
-import { kindOf } from './slots.js';
+import { firstTimeFor, nameOfPeriod, type PeriodRule } from '../../../../../shared/calendar/data-period.ts';
+import { formatInstant } from '../../../../../shared/schedule/instant.ts';
+import { neverAt } from '../../../../../shared/schedule/never.ts';
+import type { Ledger } from './ledger.ts';
+import type { PeriodTimes } from './period-times.ts';
+import { kindOf } from './slots.ts';
 
 const maxNamedPeriods = 5;
 const maxAdvisedPeriods = 12;

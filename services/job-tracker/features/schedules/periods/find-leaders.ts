@@ -1,5 +1,5 @@
-import type { ScheduleRow } from '../../../store/schedule-store.js';
-import type { WithStatus } from '../../../store/status-store.js';
+import type { ScheduleRow } from '../../../store/schedule-store.ts';
+import type { WithStatus } from '../../../store/status-store.ts';
 
 const [pageRows, maxPages] = [1_000, 20];
 

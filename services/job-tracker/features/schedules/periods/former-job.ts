@@ -1,7 +1,7 @@
-import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.js';
-import type { Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { ScheduleRow } from '../../../store/schedule-store.js';
-import type { WithStatus } from '../../../store/status-store.js';
+import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.ts';
+import type { Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { ScheduleRow } from '../../../store/schedule-store.ts';
+import type { WithStatus } from '../../../store/status-store.ts';
 
 /** Returns the definition that a schedule had at a time of its life, or undefined for the present one. */
 export async function formerJob(

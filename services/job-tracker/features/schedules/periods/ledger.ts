@@ -14,11 +14,11 @@
  * entered there (features/reruns/past-reruns.ts), and the next schedule of the task inherits it (earlier-slots.ts).
  */
 import { createHash } from 'node:crypto';
-import { dayMs } from '../../../../../shared/schedule/civil-date.js';
-import type { ScheduleRow } from '../../../store/schedule-store.js';
-import { RanTimes } from '../firing/ran-times.js';
-import type { Occurrence, PeriodTimes, SlotTime } from './period-times.js';
-import { type SlotRange, SlotSet } from './slot-set.js';
+import { dayMs } from '../../../../../shared/schedule/civil-date.ts';
+import type { ScheduleRow } from '../../../store/schedule-store.ts';
+import { RanTimes } from '../firing/ran-times.ts';
+import type { Occurrence, PeriodTimes, SlotTime } from './period-times.ts';
+import { type SlotRange, SlotSet } from './slot-set.ts';
 import {
   type EnteredRun,
   hasUnknownRuns,
@@ -28,7 +28,7 @@ import {
   newestEntered,
   parseLedger,
   type StoredLedger,
-} from './stored-ledger.js';
+} from './stored-ledger.ts';
 
 /** Bounds of the search for gaps that an earlier release has left. */
 const [maxReplayedMs, maxReplayedSlots] = [400 * dayMs, 400];

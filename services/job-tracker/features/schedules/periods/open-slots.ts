@@ -1,7 +1,7 @@
-import type { ObstacleStore } from '../../../core/history/done-work.js';
-import { closesPeriod, type LastRun } from '../../../core/reads/run-periods.js';
-import { SlotSet } from './slot-set.js';
-import type { StoredLedger } from './stored-ledger.js';
+import type { ObstacleStore } from '../../../core/history/done-work.ts';
+import { closesPeriod, type LastRun } from '../../../core/reads/run-periods.ts';
+import { SlotSet } from './slot-set.ts';
+import type { StoredLedger } from './stored-ledger.ts';
 
 /** Whether a run is known to have left its period open, by its row or by its kept end. */
 export async function hasLeftOpen(store: ObstacleStore, kept: readonly LastRun[], id: string): Promise<boolean> {

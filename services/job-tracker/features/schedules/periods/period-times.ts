@@ -4,18 +4,18 @@ import {
   startOfUnit,
   unitOf,
   unitOfPeriod,
-} from '../../../../../shared/calendar/data-period.js';
-import { rangeAfter } from '../../../../../shared/calendar/day-ranges.js';
-import { monthAround, MovedDays } from '../../../../../shared/calendar/moved-days.js';
-import type { OpenTimes } from '../../../../../shared/calendar/open-times.js';
-import { OpenTimetable } from '../../../../../shared/calendar/open-timetable.js';
-import { dayMs } from '../../../../../shared/schedule/civil-date.js';
-import type { CronTimetable } from '../../../../../shared/schedule/cron-timetable.js';
-import { maxShiftDays, nextLocal } from '../../../../../shared/schedule/next-local.js';
-import { type SchedulePlan, timesWithoutBounds } from '../../../../../shared/schedule/schedule-plan.js';
-import type { Timetable } from '../../../../../shared/schedule/timetable.js';
-import { type Zone, zoneOf } from '../../../../../shared/schedule/zone.js';
-import { isMoved, type Slots, slotsOf } from './slots.js';
+} from '../../../../../shared/calendar/data-period.ts';
+import { rangeAfter } from '../../../../../shared/calendar/day-ranges.ts';
+import { monthAround, MovedDays } from '../../../../../shared/calendar/moved-days.ts';
+import type { OpenTimes } from '../../../../../shared/calendar/open-times.ts';
+import { OpenTimetable } from '../../../../../shared/calendar/open-timetable.ts';
+import { dayMs } from '../../../../../shared/schedule/civil-date.ts';
+import type { CronTimetable } from '../../../../../shared/schedule/cron-timetable.ts';
+import { maxShiftDays, nextLocal } from '../../../../../shared/schedule/next-local.ts';
+import { type SchedulePlan, timesWithoutBounds } from '../../../../../shared/schedule/schedule-plan.ts';
+import type { Timetable } from '../../../../../shared/schedule/timetable.ts';
+import { type Zone, zoneOf } from '../../../../../shared/schedule/zone.ts';
+import { isMoved, type Slots, slotsOf } from './slots.ts';
 
 /** A scheduled time with the work that it stands for. */
 export interface Occurrence {

@@ -1,24 +1,24 @@
-import { lruCache } from '../../../../../shared/lru-cache.js';
-import { type PeriodRule, periodRuleOf, unitOfPeriod } from '../../../../../shared/calendar/data-period.js';
-import type { OpenTimes } from '../../../../../shared/calendar/open-times.js';
-import { LtsError } from '../../../../../shared/errors/lts-error.js';
-import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.js';
-import { planFromText, planOf } from '../../../../../shared/schedule/schedule-plan.js';
-import { spreadOf } from '../../../../../shared/schedule/spread.js';
-import { Semaphore } from '../../../../../shared/semaphore.js';
-import { haveSameData } from '../../../core/history/same-data.js';
-import type { Fire, ScheduleRow } from '../../../store/schedule-store.js';
-import type { WithStatus } from '../../../store/status-store.js';
-import { type Calendars, mayHavePeriods } from '../calendars/calendars.js';
-import type { PlanCache } from '../firing/plan-cache.js';
-import { assumedSlots, type AssumedStore, assumedWarning } from './assumed-runs.js';
-import { earlierSlots, type EarlierStore, lastStoredRuns } from './earlier-slots.js';
-import { formerJob } from './former-job.js';
-import { Ledger } from './ledger.js';
-import { PeriodTimes } from './period-times.js';
-import { isForPastPeriod, jobFor, runPeriodOf } from '../../../core/reads/run-periods.js';
-import { SlotSet } from './slot-set.js';
-import { kindOf, slotsOf } from './slots.js';
+import { lruCache } from '../../../../../shared/lru-cache.ts';
+import { type PeriodRule, periodRuleOf, unitOfPeriod } from '../../../../../shared/calendar/data-period.ts';
+import type { OpenTimes } from '../../../../../shared/calendar/open-times.ts';
+import { LtsError } from '../../../../../shared/errors/lts-error.ts';
+import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.ts';
+import { planFromText, planOf } from '../../../../../shared/schedule/schedule-plan.ts';
+import { spreadOf } from '../../../../../shared/schedule/spread.ts';
+import { Semaphore } from '../../../../../shared/semaphore.ts';
+import { haveSameData } from '../../../core/history/same-data.ts';
+import type { Fire, ScheduleRow } from '../../../store/schedule-store.ts';
+import type { WithStatus } from '../../../store/status-store.ts';
+import { type Calendars, mayHavePeriods } from '../calendars/calendars.ts';
+import type { PlanCache } from '../firing/plan-cache.ts';
+import { assumedSlots, type AssumedStore, assumedWarning } from './assumed-runs.ts';
+import { earlierSlots, type EarlierStore, lastStoredRuns } from './earlier-slots.ts';
+import { formerJob } from './former-job.ts';
+import { Ledger } from './ledger.ts';
+import { PeriodTimes } from './period-times.ts';
+import { isForPastPeriod, jobFor, runPeriodOf } from '../../../core/reads/run-periods.ts';
+import { SlotSet } from './slot-set.ts';
+import { kindOf, slotsOf } from './slots.ts';
 import {
   followerLedger,
   hasUnknownRuns,
@@ -28,7 +28,7 @@ import {
   untimedLedger,
   withRepeated,
   withRun,
-} from './stored-ledger.js';
+} from './stored-ledger.ts';
 
 /** The parts of a schedule's definition from which its ledger follows. */
 export interface PeriodFacts {

@@ -1,9 +1,9 @@
-import type { ScheduleRow } from '../../../store/schedule-store.js';
-import type { WithStatus } from '../../../store/status-store.js';
-import { lastStoredRuns } from './earlier-slots.js';
-import { editWarnings } from './edit-warnings.js';
-import { type Ledger, timingOf } from './ledger.js';
-import { ledgerOf, type Periods } from './periods.js';
+import type { ScheduleRow } from '../../../store/schedule-store.ts';
+import type { WithStatus } from '../../../store/status-store.ts';
+import { lastStoredRuns } from './earlier-slots.ts';
+import { editWarnings } from './edit-warnings.ts';
+import { type Ledger, timingOf } from './ledger.ts';
+import { ledgerOf, type Periods } from './periods.ts';
 
 /** Returns the ledger of an edited schedule, and the warnings about its periods. Both rows have their jobs. */
 export async function reviewEdit(

@@ -1,17 +1,17 @@
-import { nameOfPeriod, type PeriodRule, unitOfPeriod } from '../../../../../shared/calendar/data-period.js';
-import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.js';
-import { Semaphore } from '../../../../../shared/semaphore.js';
-import type { Clock } from '../../../../../shared/time/clock.js';
-import type { ScheduleRow } from '../../../store/schedule-store.js';
-import type { WithStatus } from '../../../store/status-store.js';
-import { lastStoredRuns } from './earlier-slots.js';
-import { leftOutWarning, otherBounds, triggerAdvice } from './edit-warnings.js';
-import type { Ledger } from './ledger.js';
-import { followsPastPeriods, ledgerOf, type Periods } from './periods.js';
-import { runPeriodOf } from '../../../core/reads/run-periods.js';
-import { SlotSet } from './slot-set.js';
-import { kindOf } from './slots.js';
-import { type Inherited, inheritedFrom, parseLedger, untimedLedger } from './stored-ledger.js';
+import { nameOfPeriod, type PeriodRule, unitOfPeriod } from '../../../../../shared/calendar/data-period.ts';
+import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.ts';
+import { Semaphore } from '../../../../../shared/semaphore.ts';
+import type { Clock } from '../../../../../shared/time/clock.ts';
+import type { ScheduleRow } from '../../../store/schedule-store.ts';
+import type { WithStatus } from '../../../store/status-store.ts';
+import { lastStoredRuns } from './earlier-slots.ts';
+import { leftOutWarning, otherBounds, triggerAdvice } from './edit-warnings.ts';
+import type { Ledger } from './ledger.ts';
+import { followsPastPeriods, ledgerOf, type Periods } from './periods.ts';
+import { runPeriodOf } from '../../../core/reads/run-periods.ts';
+import { SlotSet } from './slot-set.ts';
+import { kindOf } from './slots.ts';
+import { type Inherited, inheritedFrom, parseLedger, untimedLedger } from './stored-ledger.ts';
 
 /** Maximum open periods of a follower that a review counts. */
 const maxOpenSlots = 1_000;

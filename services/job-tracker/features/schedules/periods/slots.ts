@@ -1,20 +1,20 @@
-import { lruCache } from '../../../../../shared/lru-cache.js';
+import { lruCache } from '../../../../../shared/lru-cache.ts';
 import {
   type FixedPeriod,
   type PeriodRule,
   type Unit,
   unitOf,
   unitOfPeriod,
-} from '../../../../../shared/calendar/data-period.js';
-import { dayMs } from '../../../../../shared/schedule/civil-date.js';
-import { type CronFields, nextTimeOfDay } from '../../../../../shared/schedule/cron-fields.js';
-import { CronTimetable } from '../../../../../shared/schedule/cron-timetable.js';
-import { type SchedulePlan, timesWithoutBounds } from '../../../../../shared/schedule/schedule-plan.js';
-import { isSpread } from '../../../../../shared/schedule/spread.js';
-import type { Timetable } from '../../../../../shared/schedule/timetable.js';
-import { zoneOf } from '../../../../../shared/schedule/zone.js';
-import { CronList } from '../../../../../shared/schedule/lists/cron-list.js';
-import { nextListedDay } from '../../../../../shared/schedule/next-local.js';
+} from '../../../../../shared/calendar/data-period.ts';
+import { dayMs } from '../../../../../shared/schedule/civil-date.ts';
+import { type CronFields, nextTimeOfDay } from '../../../../../shared/schedule/cron-fields.ts';
+import { CronTimetable } from '../../../../../shared/schedule/cron-timetable.ts';
+import { type SchedulePlan, timesWithoutBounds } from '../../../../../shared/schedule/schedule-plan.ts';
+import { isSpread } from '../../../../../shared/schedule/spread.ts';
+import type { Timetable } from '../../../../../shared/schedule/timetable.ts';
+import { zoneOf } from '../../../../../shared/schedule/zone.ts';
+import { CronList } from '../../../../../shared/schedule/lists/cron-list.ts';
+import { nextListedDay } from '../../../../../shared/schedule/next-local.ts';
 
 /**
  * The numbering of a schedule's slots. A slot gets one run. If the times give each data period at most one run, the

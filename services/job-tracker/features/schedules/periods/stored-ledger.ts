@@ -1,7 +1,7 @@
 /* The stored form of a ledger (ledger.ts), and the changes that need no times. */
-import type { PeriodRule } from '../../../../../shared/calendar/data-period.js';
-import type { ScheduleRow } from '../../../store/schedule-store.js';
-import { type SlotRange, SlotSet } from './slot-set.js';
+import type { PeriodRule } from '../../../../../shared/calendar/data-period.ts';
+import type { ScheduleRow } from '../../../store/schedule-store.ts';
+import { type SlotRange, SlotSet } from './slot-set.ts';
 
 export type EnteredRun = [slot: number, id: string];
 

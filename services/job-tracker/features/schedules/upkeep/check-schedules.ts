@@ -1,11 +1,11 @@
-import type { OwnedGroups } from '../../../core/queue/owned-groups.js';
-import type { QueueStore } from '../../../store/queue-store.js';
-import type { Clock } from '../../../../../shared/time/clock.js';
-import { countUnheld, type GuardedRuns, type GuardedTask } from '../firing/guarded-runs.js';
-import type { Scheduler } from '../firing/scheduler.js';
-import type { WithStatus } from '../../../store/status-store.js';
-import type { Repairs } from '../../../core/recover/repairs.js';
-import { RepeatedFindings } from '../../../core/recover/repeated-findings.js';
+import type { OwnedGroups } from '../../../core/queue/owned-groups.ts';
+import type { QueueStore } from '../../../store/queue-store.ts';
+import type { Clock } from '../../../../../shared/time/clock.ts';
+import { countUnheld, type GuardedRuns, type GuardedTask } from '../firing/guarded-runs.ts';
+import type { Scheduler } from '../firing/scheduler.ts';
+import type { WithStatus } from '../../../store/status-store.ts';
+import type { Repairs } from '../../../core/recover/repairs.ts';
+import { RepeatedFindings } from '../../../core/recover/repeated-findings.ts';
 
 /** Tolerated delay of a fire in milliseconds, because it is usually under way. */
 const toleratedMs = 2_000;

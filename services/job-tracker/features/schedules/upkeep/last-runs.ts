@@ -1,18 +1,18 @@
-import { dayMs } from '../../../../../shared/schedule/civil-date.js';
-import { planFromText } from '../../../../../shared/schedule/schedule-plan.js';
-import type { Clock } from '../../../../../shared/time/clock.js';
-import { type SliceClock, timeSlices } from '../../../../../shared/time/time-slices.js';
-import type { ObstacleStore } from '../../../core/history/done-work.js';
-import type { Calendars } from '../calendars/calendars.js';
-import { newestRuns } from '../../../store/find-runs.js';
-import type { QueueStore } from '../../../store/queue-store.js';
-import type { PastPeriods, ScheduleRow } from '../../../store/schedule-store.js';
-import type { InstanceRow, WithStatus } from '../../../store/status-store.js';
-import { assumedRuns } from '../periods/assumed-runs.js';
-import { closesPeriod, keptRuns, type LastRun, withPeriods } from '../../../core/reads/run-periods.js';
-import { SlotSet } from '../periods/slot-set.js';
-import { slotOfKind } from '../periods/slots.js';
-import { type EnteredRun, parseLedger, withRun } from '../periods/stored-ledger.js';
+import { dayMs } from '../../../../../shared/schedule/civil-date.ts';
+import { planFromText } from '../../../../../shared/schedule/schedule-plan.ts';
+import type { Clock } from '../../../../../shared/time/clock.ts';
+import { type SliceClock, timeSlices } from '../../../../../shared/time/time-slices.ts';
+import type { ObstacleStore } from '../../../core/history/done-work.ts';
+import type { Calendars } from '../calendars/calendars.ts';
+import { newestRuns } from '../../../store/find-runs.ts';
+import type { QueueStore } from '../../../store/queue-store.ts';
+import type { PastPeriods, ScheduleRow } from '../../../store/schedule-store.ts';
+import type { InstanceRow, WithStatus } from '../../../store/status-store.ts';
+import { assumedRuns } from '../periods/assumed-runs.ts';
+import { closesPeriod, keptRuns, type LastRun, withPeriods } from '../../../core/reads/run-periods.ts';
+import { SlotSet } from '../periods/slot-set.ts';
+import { slotOfKind } from '../periods/slots.ts';
+import { type EnteredRun, parseLedger, withRun } from '../periods/stored-ledger.ts';
 
 export interface LastRunDeps {
   store: Pick<QueueStore, 'keepLastRuns' | 'changePastPeriods'> &

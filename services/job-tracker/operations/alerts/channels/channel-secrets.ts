@@ -1,16 +1,16 @@
 import { unescape as percentDecoded } from 'node:querystring';
-import type { Route } from '../../../../../shared/calls/routes.js';
-import { Targets } from '../../../../../shared/calls/targets.js';
-import { fillTemplate } from '../../../../../shared/catalog/body-template.js';
-import { channelUrl } from '../../../../../shared/catalog/channel.js';
-import { messageOf } from '../../../../../shared/errors/lts-error.js';
-import type { Channel__Output } from '../../../../../shared/grpc/generated/lts/v1/Channel.js';
-import { Mask } from '../../../../../shared/secrets/mask.js';
-import { referencesIn, replaceReferences } from '../../../../../shared/secrets/references.js';
-import { formsOf } from '../../../../../shared/secrets/secret-forms.js';
-import { readSecrets, type Secrets } from '../../../../../shared/secrets/secrets-file.js';
-import { DeliveryFailed } from './delivery-failed.js';
-import type { Receiver } from './formats/format.js';
+import type { Route } from '../../../../../shared/calls/routes.ts';
+import { Targets } from '../../../../../shared/calls/targets.ts';
+import { fillTemplate } from '../../../../../shared/catalog/body-template.ts';
+import { channelUrl } from '../../../../../shared/catalog/channel.ts';
+import { messageOf } from '../../../../../shared/errors/lts-error.ts';
+import type { Channel__Output } from '../../../../../shared/grpc/generated/lts/v1/Channel.ts';
+import { Mask } from '../../../../../shared/secrets/mask.ts';
+import { referencesIn, replaceReferences } from '../../../../../shared/secrets/references.ts';
+import { formsOf } from '../../../../../shared/secrets/secret-forms.ts';
+import { readSecrets, type Secrets } from '../../../../../shared/secrets/secrets-file.ts';
+import { DeliveryFailed } from './delivery-failed.ts';
+import type { Receiver } from './formats/format.ts';
 
 interface ReadSecret {
   name: string;

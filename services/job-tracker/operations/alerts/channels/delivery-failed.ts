@@ -1,4 +1,4 @@
-import type { FailureDetails } from './notice.js';
+import type { FailureDetails } from './notice.ts';
 
 /** Error of a notice that was not delivered. */
 export class DeliveryFailed extends Error {

@@ -1,8 +1,8 @@
 import type { Socket } from 'node:net';
-import type { Route } from '../../../../../shared/calls/routes.js';
-import type { Destination } from '../../../../../shared/calls/targets.js';
-import type { ChannelSecrets } from './channel-secrets.js';
-import type { Notice } from './notice.js';
+import type { Route } from '../../../../../shared/calls/routes.ts';
+import type { Destination } from '../../../../../shared/calls/targets.ts';
+import type { ChannelSecrets } from './channel-secrets.ts';
+import type { Notice } from './notice.ts';
 
 /** Maximum duration of one try, from the search for the address to the last byte of the answer. */
 export const deliveryTimeoutMs = 10_000;

@@ -1,7 +1,7 @@
 import { unescape as percentDecoded } from 'node:querystring';
 import { domainToASCII } from 'node:url';
-import { type Destination, destinationOf } from '../../../../../shared/calls/targets.js';
-import { DeliveryFailed } from './delivery-failed.js';
+import { type Destination, destinationOf } from '../../../../../shared/calls/targets.ts';
+import { DeliveryFailed } from './delivery-failed.ts';
 
 /** The settings in the address of a mail channel. */
 export interface MailServer extends Destination {

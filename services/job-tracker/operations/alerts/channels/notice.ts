@@ -1,4 +1,4 @@
-import type { Channel__Output } from '../../../../../shared/grpc/generated/lts/v1/Channel.js';
+import type { Channel__Output } from '../../../../../shared/grpc/generated/lts/v1/Channel.ts';
 
 /** One problem in a notice. All texts are plain and in the language of the channel, and may contain text of jobs. */
 export interface NoticeItem {

@@ -2,19 +2,19 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
-import { hostNetwork } from '../../../../../shared/calls/network.js';
-import { silentLogger as log } from '../../../../../shared/log/logger.js';
-import { systemClock } from '../../../../../shared/time/clock.js';
+import { hostNetwork } from '../../../../../shared/calls/network.ts';
+import { silentLogger as log } from '../../../../../shared/log/logger.ts';
+import { systemClock } from '../../../../../shared/time/clock.ts';
 import {
   type NoticeReceiverFixture,
   type ReceiverFormat,
   receiverToken,
   startNoticeReceiver,
-} from '../../../../../test/kit/channels/notice-receiver.js';
-import { sampleChannel, sampleItem, sampleNotice } from '../../../../../test/kit/channels/sample-notice.js';
-import { eventually } from '../../../../../test/kit/eventually.js';
-import { VirtualClock } from '../../../../../test/kit/virtual-clock.js';
-import { type ChannelSettings, noticeSender } from './send-notice.js';
+} from '../../../../../test/kit/channels/notice-receiver.ts';
+import { sampleChannel, sampleItem, sampleNotice } from '../../../../../test/kit/channels/sample-notice.ts';
+import { eventually } from '../../../../../test/kit/eventually.ts';
+import { VirtualClock } from '../../../../../test/kit/virtual-clock.ts';
+import { type ChannelSettings, noticeSender } from './send-notice.ts';
 
 const formats = ['webhook', 'slack', 'dingtalk', 'wecom', 'feishu', 'heartbeat'] as const;
 const key = 'SEC+a/k3y';

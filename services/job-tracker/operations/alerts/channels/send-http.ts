@@ -1,13 +1,13 @@
 import { type IncomingMessage, STATUS_CODES } from 'node:http';
 import { unescape as percentDecoded } from 'node:querystring';
-import { type HttpRequest, sendRequest } from '../../../../../shared/calls/http-request.js';
-import { startTls } from '../../../../../shared/calls/network.js';
-import { retryDelayOf } from '../../../../../shared/calls/retry-after.js';
-import { destinationOf } from '../../../../../shared/calls/targets.js';
-import { messageOf } from '../../../../../shared/errors/lts-error.js';
-import { DeliveryFailed } from './delivery-failed.js';
-import type { Delivery } from './delivery.js';
-import { type FormattedRequest, type HttpFormat, rateLimited, type Refusal } from './formats/format.js';
+import { type HttpRequest, sendRequest } from '../../../../../shared/calls/http-request.ts';
+import { startTls } from '../../../../../shared/calls/network.ts';
+import { retryDelayOf } from '../../../../../shared/calls/retry-after.ts';
+import { destinationOf } from '../../../../../shared/calls/targets.ts';
+import { messageOf } from '../../../../../shared/errors/lts-error.ts';
+import { DeliveryFailed } from './delivery-failed.ts';
+import type { Delivery } from './delivery.ts';
+import { type FormattedRequest, type HttpFormat, rateLimited, type Refusal } from './formats/format.ts';
 
 /** Maximum size of an answer that is read. */
 const maxAnswerBytes = 64 * 1024;

@@ -1,19 +1,19 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { hostNetwork, type Network } from '../../../../../shared/calls/network.js';
-import { silentLogger as log } from '../../../../../shared/log/logger.js';
-import { systemClock as clock } from '../../../../../shared/time/clock.js';
-import { sampleChannel, sampleItem, sampleNotice } from '../../../../../test/kit/channels/sample-notice.js';
+import { hostNetwork, type Network } from '../../../../../shared/calls/network.ts';
+import { silentLogger as log } from '../../../../../shared/log/logger.ts';
+import { systemClock as clock } from '../../../../../shared/time/clock.ts';
+import { sampleChannel, sampleItem, sampleNotice } from '../../../../../test/kit/channels/sample-notice.ts';
 import {
   smtpPassword,
   type SmtpServerFixture,
   type SmtpServerOptions,
   startSmtpServer,
-} from '../../../../../test/kit/channels/smtp-server.js';
-import { eventually } from '../../../../../test/kit/eventually.js';
-import { VirtualClock } from '../../../../../test/kit/virtual-clock.js';
-import { noticeSender } from './send-notice.js';
+} from '../../../../../test/kit/channels/smtp-server.ts';
+import { eventually } from '../../../../../test/kit/eventually.ts';
+import { VirtualClock } from '../../../../../test/kit/virtual-clock.ts';
+import { noticeSender } from './send-notice.ts';
 
 /** Every name seems to be another host, and every connection goes to loopback. */
 const network: Network = {

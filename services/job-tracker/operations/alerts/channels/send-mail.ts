@@ -1,13 +1,13 @@
 import type { SecureContext } from 'node:tls';
-import { contextOf } from '../../../../../shared/calls/connections.js';
-import type { Route } from '../../../../../shared/calls/routes.js';
-import { formatAddress } from '../../../../../shared/config/address.js';
-import { messageOf } from '../../../../../shared/errors/lts-error.js';
-import { isLoopback } from '../../../../../shared/grpc/listen.js';
-import { DeliveryFailed } from './delivery-failed.js';
-import { confirmTimeoutMs, type Delivery, deliveryTimeoutMs } from './delivery.js';
-import type { Mail } from './formats/mail.js';
-import { type MailServer, mailServerOf } from './mail-server.js';
+import { contextOf } from '../../../../../shared/calls/connections.ts';
+import type { Route } from '../../../../../shared/calls/routes.ts';
+import { formatAddress } from '../../../../../shared/config/address.ts';
+import { messageOf } from '../../../../../shared/errors/lts-error.ts';
+import { isLoopback } from '../../../../../shared/grpc/listen.ts';
+import { DeliveryFailed } from './delivery-failed.ts';
+import { confirmTimeoutMs, type Delivery, deliveryTimeoutMs } from './delivery.ts';
+import type { Mail } from './formats/mail.ts';
+import { type MailServer, mailServerOf } from './mail-server.ts';
 
 /** Sends a mail. Returns the recipients that the server has refused, if it has accepted others. */
 export async function sendMail(mail: Mail, delivery: Delivery): Promise<{ address: string; isTemporary: boolean }[]> {

@@ -1,13 +1,13 @@
-import { LtsError } from '../../../../../shared/errors/lts-error.js';
-import type { WaitCause } from '../../../../../shared/grpc/generated/lts/v1/WaitCause.js';
-import { dayMs } from '../../../../../shared/schedule/civil-date.js';
-import { formatLocal } from '../../../../../shared/schedule/instant.js';
-import { planFromText, type SchedulePlan, timetableOf } from '../../../../../shared/schedule/schedule-plan.js';
-import { spreadOf } from '../../../../../shared/schedule/spread.js';
-import { zoneOf } from '../../../../../shared/schedule/zone.js';
-import { roughDuration } from '../../../../../shared/time/duration.js';
-import type { Calendars } from '../../../features/schedules/calendars/calendars.js';
-import type { ScheduleRow } from '../../../store/schedule-store.js';
+import { LtsError } from '../../../../../shared/errors/lts-error.ts';
+import type { WaitCause } from '../../../../../shared/grpc/generated/lts/v1/WaitCause.ts';
+import { dayMs } from '../../../../../shared/schedule/civil-date.ts';
+import { formatLocal } from '../../../../../shared/schedule/instant.ts';
+import { planFromText, type SchedulePlan, timetableOf } from '../../../../../shared/schedule/schedule-plan.ts';
+import { spreadOf } from '../../../../../shared/schedule/spread.ts';
+import { zoneOf } from '../../../../../shared/schedule/zone.ts';
+import { roughDuration } from '../../../../../shared/time/duration.ts';
+import type { Calendars } from '../../../features/schedules/calendars/calendars.ts';
+import type { ScheduleRow } from '../../../store/schedule-store.ts';
 
 /** Explains the next time of a schedule with a calendar. Returns undefined for others, and without a next time. */
 export async function explainCalendar(

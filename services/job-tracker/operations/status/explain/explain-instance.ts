@@ -1,28 +1,28 @@
-import { neverAt } from '../../../../../shared/schedule/never.js';
-import type { ExplainInstanceResponse } from '../../../../../shared/grpc/generated/lts/v1/ExplainInstanceResponse.js';
-import type { WaitCause } from '../../../../../shared/grpc/generated/lts/v1/WaitCause.js';
-import { readGivenFields } from '../../../../../shared/grpc/codecs/job-codec.js';
-import type { Clock } from '../../../../../shared/time/clock.js';
-import { roughDuration } from '../../../../../shared/time/duration.js';
-import { placementOf } from '../../../core/admit/placement-of.js';
-import { rowsAhead } from '../../../core/dispatch/claiming-rows.js';
-import type { GroupWorkers } from '../../../core/dispatch/group-workers.js';
-import type { WorkerDirectory } from '../../../core/dispatch/worker-directory.js';
-import type { Ownership } from '../../../core/ownership/ownership.js';
-import type { OwnedGroups } from '../../../core/queue/owned-groups.js';
-import type { QueueStore } from '../../../store/queue-store.js';
-import type { ScheduleRow } from '../../../store/schedule-store.js';
-import type { StoreHealth } from '../../../store/store-health.js';
-import { partsTask } from '../../../store/task-key.js';
-import type { InstanceRow } from '../../../store/status-store.js';
-import type { Scheduler } from '../../../features/schedules/firing/scheduler.js';
-import type { Calendars } from '../../../features/schedules/calendars/calendars.js';
-import { explainCalendar } from './explain-calendar.js';
-import { explainKey } from './explain-key.js';
-import { explainParts, explainShardLimit } from './explain-parts.js';
-import { explainSeparation } from './explain-separation.js';
-import { explainWorkflow } from './explain-workflow.js';
-import { explain, holdingLimit, maxCountedJobs } from './explain.js';
+import { neverAt } from '../../../../../shared/schedule/never.ts';
+import type { ExplainInstanceResponse } from '../../../../../shared/grpc/generated/lts/v1/ExplainInstanceResponse.ts';
+import type { WaitCause } from '../../../../../shared/grpc/generated/lts/v1/WaitCause.ts';
+import { readGivenFields } from '../../../../../shared/grpc/codecs/job-codec.ts';
+import type { Clock } from '../../../../../shared/time/clock.ts';
+import { roughDuration } from '../../../../../shared/time/duration.ts';
+import { placementOf } from '../../../core/admit/placement-of.ts';
+import { rowsAhead } from '../../../core/dispatch/claiming-rows.ts';
+import type { GroupWorkers } from '../../../core/dispatch/group-workers.ts';
+import type { WorkerDirectory } from '../../../core/dispatch/worker-directory.ts';
+import type { Ownership } from '../../../core/ownership/ownership.ts';
+import type { OwnedGroups } from '../../../core/queue/owned-groups.ts';
+import type { QueueStore } from '../../../store/queue-store.ts';
+import type { ScheduleRow } from '../../../store/schedule-store.ts';
+import type { StoreHealth } from '../../../store/store-health.ts';
+import { partsTask } from '../../../store/task-key.ts';
+import type { InstanceRow } from '../../../store/status-store.ts';
+import type { Scheduler } from '../../../features/schedules/firing/scheduler.ts';
+import type { Calendars } from '../../../features/schedules/calendars/calendars.ts';
+import { explainCalendar } from './explain-calendar.ts';
+import { explainKey } from './explain-key.ts';
+import { explainParts, explainShardLimit } from './explain-parts.ts';
+import { explainSeparation } from './explain-separation.ts';
+import { explainWorkflow } from './explain-workflow.ts';
+import { explain, holdingLimit, maxCountedJobs } from './explain.ts';
 import {
   checkTarget,
   findInstance,
@@ -30,9 +30,9 @@ import {
   newestOf,
   requireNoOtherOwner,
   type Target,
-} from '../../../core/reads/find-instance.js';
-import { mainKeyOf } from '../../../store/key-store.js';
-import { ruleFor } from '../../../store/run-marks.js';
+} from '../../../core/reads/find-instance.ts';
+import { mainKeyOf } from '../../../store/key-store.ts';
+import { ruleFor } from '../../../store/run-marks.ts';
 
 export interface ExplainDeps extends FindDeps {
   store: QueueStore;

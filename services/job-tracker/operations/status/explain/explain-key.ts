@@ -1,8 +1,8 @@
-import type { WaitCause } from '../../../../../shared/grpc/generated/lts/v1/WaitCause.js';
-import { counted } from '../../../../../shared/text/counted.js';
-import { roughDuration } from '../../../../../shared/time/duration.js';
-import { type KeyLimits, type KeyRow, keyTextOf, limitsInForce, maxReadyPerKey } from '../../../store/key-store.js';
-import { shellWord } from '../../../../../shared/text/shell-word.js';
+import type { WaitCause } from '../../../../../shared/grpc/generated/lts/v1/WaitCause.ts';
+import { counted } from '../../../../../shared/text/counted.ts';
+import { roughDuration } from '../../../../../shared/time/duration.ts';
+import { type KeyLimits, type KeyRow, keyTextOf, limitsInForce, maxReadyPerKey } from '../../../store/key-store.ts';
+import { shellWord } from '../../../../../shared/text/shell-word.ts';
 
 /** Explains why a key holds a due run. `ofAll` are the limits for all keys of the group, `main` is for a key of steps. */
 export function explainKey(

@@ -1,8 +1,8 @@
-import type { ExplainInstanceResponse } from '../../../../../shared/grpc/generated/lts/v1/ExplainInstanceResponse.js';
-import type { Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { WaitCause } from '../../../../../shared/grpc/generated/lts/v1/WaitCause.js';
-import type { InstanceRow, WithStatus } from '../../../store/status-store.js';
-import { keyAfterParts, partKey } from '../../../store/task-key.js';
+import type { ExplainInstanceResponse } from '../../../../../shared/grpc/generated/lts/v1/ExplainInstanceResponse.ts';
+import type { Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { WaitCause } from '../../../../../shared/grpc/generated/lts/v1/WaitCause.ts';
+import type { InstanceRow, WithStatus } from '../../../store/status-store.ts';
+import { keyAfterParts, partKey } from '../../../store/task-key.ts';
 
 /** Maximum number of live parts that one explanation reads. It equals the limit on shards. */
 const maxParts = 1_000;

@@ -1,9 +1,9 @@
-import type { WaitCause } from '../../../../../shared/grpc/generated/lts/v1/WaitCause.js';
-import { builtInTypes } from '../../../../../shared/job/built-in-jobs.js';
-import { capabilityTags } from '../../../../../shared/job/job-tree.js';
-import { secretOfTag } from '../../../../../shared/secrets/references.js';
-import { counted } from '../../../../../shared/text/counted.js';
-import { shellWord } from '../../../../../shared/text/shell-word.js';
+import type { WaitCause } from '../../../../../shared/grpc/generated/lts/v1/WaitCause.ts';
+import { builtInTypes } from '../../../../../shared/job/built-in-jobs.ts';
+import { capabilityTags } from '../../../../../shared/job/job-tree.ts';
+import { secretOfTag } from '../../../../../shared/secrets/references.ts';
+import { counted } from '../../../../../shared/text/counted.ts';
+import { shellWord } from '../../../../../shared/text/shell-word.ts';
 import {
   claimableWorkers,
   eligibleWorkers,
@@ -11,12 +11,12 @@ import {
   isAtRunLimit,
   isFull,
   mayRun,
-} from '../../../core/dispatch/choose-worker.js';
-import type { GroupWorkers } from '../../../core/dispatch/group-workers.js';
-import type { Worker } from '../../../core/dispatch/worker.js';
-import type { PlacementRule, StoredRule } from '../../../store/placement-rule.js';
-import { explainResources, whichOfferLacks } from './explain-resources.js';
-import { isMarkTag, markTags } from '../../../store/run-marks.js';
+} from '../../../core/dispatch/choose-worker.ts';
+import type { GroupWorkers } from '../../../core/dispatch/group-workers.ts';
+import type { Worker } from '../../../core/dispatch/worker.ts';
+import type { PlacementRule, StoredRule } from '../../../store/placement-rule.ts';
+import { explainResources, whichOfferLacks } from './explain-resources.ts';
+import { isMarkTag, markTags } from '../../../store/run-marks.ts';
 
 /** Maximum nodes that an explanation names. */
 const maxListedNodes = 20;

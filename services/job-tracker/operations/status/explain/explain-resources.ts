@@ -1,7 +1,7 @@
-import type { WaitCause } from '../../../../../shared/grpc/generated/lts/v1/WaitCause.js';
-import { type Amounts, formatAmount } from '../../../../../shared/job/resources.js';
-import type { NodeResources } from '../../../core/dispatch/node-resources.js';
-import type { Worker } from '../../../core/dispatch/worker.js';
+import type { WaitCause } from '../../../../../shared/grpc/generated/lts/v1/WaitCause.ts';
+import { type Amounts, formatAmount } from '../../../../../shared/job/resources.ts';
+import type { NodeResources } from '../../../core/dispatch/node-resources.ts';
+import type { Worker } from '../../../core/dispatch/worker.ts';
 
 /** Explains why none of the workers offers what a job needs. They meet the rest of its placement. */
 export function whichOfferLacks(needs: Amounts, workers: readonly Worker[]): string {

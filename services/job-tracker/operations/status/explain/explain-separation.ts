@@ -1,9 +1,9 @@
-import type { WaitCause } from '../../../../../shared/grpc/generated/lts/v1/WaitCause.js';
-import { roughDuration } from '../../../../../shared/time/duration.js';
-import type { GroupWorkers } from '../../../core/dispatch/group-workers.js';
-import { maxSeparationMs } from '../../../core/dispatch/separation.js';
-import { type LossRisk, riskOf } from '../../../core/queue/loss-risk.js';
-import type { ReadyRow } from '../../../store/queue-rows.js';
+import type { WaitCause } from '../../../../../shared/grpc/generated/lts/v1/WaitCause.ts';
+import { roughDuration } from '../../../../../shared/time/duration.ts';
+import type { GroupWorkers } from '../../../core/dispatch/group-workers.ts';
+import { maxSeparationMs } from '../../../core/dispatch/separation.ts';
+import { type LossRisk, riskOf } from '../../../core/queue/loss-risk.ts';
+import type { ReadyRow } from '../../../store/queue-rows.ts';
 
 const rules: Record<LossRisk, string> = {
   lastChance:

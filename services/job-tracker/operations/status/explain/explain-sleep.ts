@@ -1,11 +1,11 @@
-import { readGivenFields } from '../../../../../shared/grpc/codecs/job-codec.js';
-import type { Wait } from '../../../../../shared/grpc/generated/lts/v1/Wait.js';
-import type { WaitCause } from '../../../../../shared/grpc/generated/lts/v1/WaitCause.js';
-import { builtInTypes } from '../../../../../shared/job/built-in-jobs.js';
-import { roughDuration } from '../../../../../shared/time/duration.js';
-import { isInBackoff, type JournalEntry, readJournal } from '../../../../../shared/workflow/journal.js';
-import type { InstanceRow } from '../../../store/status-store.js';
-import { shellWord } from '../../../../../shared/text/shell-word.js';
+import { readGivenFields } from '../../../../../shared/grpc/codecs/job-codec.ts';
+import type { Wait } from '../../../../../shared/grpc/generated/lts/v1/Wait.ts';
+import type { WaitCause } from '../../../../../shared/grpc/generated/lts/v1/WaitCause.ts';
+import { builtInTypes } from '../../../../../shared/job/built-in-jobs.ts';
+import { roughDuration } from '../../../../../shared/time/duration.ts';
+import { isInBackoff, type JournalEntry, readJournal } from '../../../../../shared/workflow/journal.ts';
+import type { InstanceRow } from '../../../store/status-store.ts';
+import { shellWord } from '../../../../../shared/text/shell-word.ts';
 
 /** Explains a waiting run that sleeps or is a wait. Undefined for other runs. */
 export function explainSleep(

@@ -1,15 +1,15 @@
-import type { ExplainInstanceResponse } from '../../../../../shared/grpc/generated/lts/v1/ExplainInstanceResponse.js';
-import type { Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.js';
-import type { WaitCause } from '../../../../../shared/grpc/generated/lts/v1/WaitCause.js';
-import type { Workflow } from '../../../../../shared/grpc/generated/lts/v1/Workflow.js';
-import { elsewhereId } from '../../../../../shared/workflow/elsewhere-id.js';
-import { nextSteps, planSteps } from '../../../../../shared/workflow/plan-steps.js';
-import { proxiedStep } from '../../../../../shared/workflow/step-elsewhere.js';
-import { withItemSteps } from '../../../../../shared/workflow/step-items.js';
-import type { StoredSteps } from '../../../../../shared/workflow/changed-steps.js';
-import { type StepPart, storedSteps } from '../../../core/reads/stored-steps.js';
-import type { Execution } from '../../../core/queue/owned-groups.js';
-import type { InstanceRow, WithStatus } from '../../../store/status-store.js';
+import type { ExplainInstanceResponse } from '../../../../../shared/grpc/generated/lts/v1/ExplainInstanceResponse.ts';
+import type { Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { WaitCause } from '../../../../../shared/grpc/generated/lts/v1/WaitCause.ts';
+import type { Workflow } from '../../../../../shared/grpc/generated/lts/v1/Workflow.ts';
+import { elsewhereId } from '../../../../../shared/workflow/elsewhere-id.ts';
+import { nextSteps, planSteps } from '../../../../../shared/workflow/plan-steps.ts';
+import { proxiedStep } from '../../../../../shared/workflow/step-elsewhere.ts';
+import { withItemSteps } from '../../../../../shared/workflow/step-items.ts';
+import type { StoredSteps } from '../../../../../shared/workflow/changed-steps.ts';
+import { type StepPart, storedSteps } from '../../../core/reads/stored-steps.ts';
+import type { Execution } from '../../../core/queue/owned-groups.ts';
+import type { InstanceRow, WithStatus } from '../../../store/status-store.ts';
 
 /** Maximum number of steps that one explanation covers. */
 const maxSteps = 5;

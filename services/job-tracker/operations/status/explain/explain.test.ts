@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { GroupWorkers } from '../../../core/dispatch/group-workers.js';
-import type { Worker } from '../../../core/dispatch/worker.js';
-import { ruleOf, type StoredRule } from '../../../store/placement-rule.js';
-import type { ScheduleRow } from '../../../store/schedule-store.js';
-import type { InstanceRow } from '../../../store/status-store.js';
-import { explain } from './explain.js';
-import { explainSchedule } from './explain-instance.js';
+import { GroupWorkers } from '../../../core/dispatch/group-workers.ts';
+import type { Worker } from '../../../core/dispatch/worker.ts';
+import { ruleOf, type StoredRule } from '../../../store/placement-rule.ts';
+import type { ScheduleRow } from '../../../store/schedule-store.ts';
+import type { InstanceRow } from '../../../store/status-store.ts';
+import { explain } from './explain.ts';
+import { explainSchedule } from './explain-instance.ts';
 
 const held = {
   id: 'b',

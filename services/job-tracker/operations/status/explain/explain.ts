@@ -1,18 +1,18 @@
-import type { WaitCause } from '../../../../../shared/grpc/generated/lts/v1/WaitCause.js';
-import type { Clock } from '../../../../../shared/time/clock.js';
-import { builtInTypes } from '../../../../../shared/job/built-in-jobs.js';
-import { counted } from '../../../../../shared/text/counted.js';
-import { roughDuration } from '../../../../../shared/time/duration.js';
-import { mayRun } from '../../../core/dispatch/choose-worker.js';
-import type { GroupWorkers } from '../../../core/dispatch/group-workers.js';
-import type { Worker } from '../../../core/dispatch/worker.js';
-import { splitPause } from '../../../store/group-limits.js';
-import { busyOf, type GroupQueue } from '../../../core/queue/owned-groups.js';
-import type { PlacementRule } from '../../../store/placement-rule.js';
-import type { ReadyRow } from '../../../store/queue-rows.js';
-import type { InstanceRow } from '../../../store/status-store.js';
-import { explainSleep } from './explain-sleep.js';
-import { agentCommand, explainPlacement } from './explain-placement.js';
+import type { WaitCause } from '../../../../../shared/grpc/generated/lts/v1/WaitCause.ts';
+import type { Clock } from '../../../../../shared/time/clock.ts';
+import { builtInTypes } from '../../../../../shared/job/built-in-jobs.ts';
+import { counted } from '../../../../../shared/text/counted.ts';
+import { roughDuration } from '../../../../../shared/time/duration.ts';
+import { mayRun } from '../../../core/dispatch/choose-worker.ts';
+import type { GroupWorkers } from '../../../core/dispatch/group-workers.ts';
+import type { Worker } from '../../../core/dispatch/worker.ts';
+import { splitPause } from '../../../store/group-limits.ts';
+import { busyOf, type GroupQueue } from '../../../core/queue/owned-groups.ts';
+import type { PlacementRule } from '../../../store/placement-rule.ts';
+import type { ReadyRow } from '../../../store/queue-rows.ts';
+import type { InstanceRow } from '../../../store/status-store.ts';
+import { explainSleep } from './explain-sleep.ts';
+import { agentCommand, explainPlacement } from './explain-placement.ts';
 
 /** The facts about an instance at one moment. */
 export interface ExplainInput {

@@ -1,10 +1,10 @@
-import type { Key } from '../../../../../shared/grpc/generated/lts/v1/Key.js';
-import type { ListKeysRequest__Output } from '../../../../../shared/grpc/generated/lts/v1/ListKeysRequest.js';
-import type { ListKeysResponse } from '../../../../../shared/grpc/generated/lts/v1/ListKeysResponse.js';
-import { groupCheck, limitKeyCheck } from '../../../../../shared/job/job-names.js';
-import { maxCountedKeyRuns } from '../../../../../shared/job/limit-fields.js';
-import type { Ownership } from '../../../core/ownership/ownership.js';
-import type { OwnedGroups } from '../../../core/queue/owned-groups.js';
+import type { Key } from '../../../../../shared/grpc/generated/lts/v1/Key.ts';
+import type { ListKeysRequest__Output } from '../../../../../shared/grpc/generated/lts/v1/ListKeysRequest.ts';
+import type { ListKeysResponse } from '../../../../../shared/grpc/generated/lts/v1/ListKeysResponse.ts';
+import { groupCheck, limitKeyCheck } from '../../../../../shared/job/job-names.ts';
+import { maxCountedKeyRuns } from '../../../../../shared/job/limit-fields.ts';
+import type { Ownership } from '../../../core/ownership/ownership.ts';
+import type { OwnedGroups } from '../../../core/queue/owned-groups.ts';
 import {
   type KeyLimits,
   type KeyRow,
@@ -12,9 +12,9 @@ import {
   limitsInForce,
   mainKeyOf,
   storedKeyOf,
-} from '../../../store/key-store.js';
-import type { WithStatus } from '../../../store/status-store.js';
-import { toKeyLimits } from '../../../core/reads/limit-views.js';
+} from '../../../store/key-store.ts';
+import type { WithStatus } from '../../../store/status-store.ts';
+import { toKeyLimits } from '../../../core/reads/limit-views.ts';
 
 export interface KeyListDeps {
   store: WithStatus<'listKeys' | 'findKeys'>;

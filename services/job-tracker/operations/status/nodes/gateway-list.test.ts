@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { VirtualClock } from '../../../../../test/kit/virtual-clock.js';
-import { GatewayList } from './gateway-list.js';
+import { VirtualClock } from '../../../../../test/kit/virtual-clock.ts';
+import { GatewayList } from './gateway-list.ts';
 
 it('lists a silent gateway for a day, and only if it had stored entries', async () => {
   const clock = new VirtualClock();

@@ -1,7 +1,7 @@
-import { invalidField } from '../../../../../shared/errors/lts-error.js';
-import type { Node } from '../../../../../shared/grpc/generated/lts/v1/Node.js';
-import type { ReceivedOf } from '../../../../../shared/grpc/methods.js';
-import type { Clock } from '../../../../../shared/time/clock.js';
+import { invalidField } from '../../../../../shared/errors/lts-error.ts';
+import type { Node } from '../../../../../shared/grpc/generated/lts/v1/Node.ts';
+import type { ReceivedOf } from '../../../../../shared/grpc/methods.ts';
+import type { Clock } from '../../../../../shared/time/clock.ts';
 
 /** Time without a report after which a gateway is gone. Gateways report every 5 s. */
 const goneAfterMs = 20_000;

@@ -1,16 +1,16 @@
 import { hostname } from 'node:os';
-import { capabilityTags } from '../../../../../shared/job/job-tree.js';
-import { formatAmount } from '../../../../../shared/job/resources.js';
-import type { DrainedNodes } from '../../../cluster/drained-nodes.js';
-import type { StoreClock } from '../../../core/queue/store-clock.js';
-import type { Node } from '../../../../../shared/grpc/generated/lts/v1/Node.js';
-import type { Clock } from '../../../../../shared/time/clock.js';
-import type { Worker } from '../../../core/dispatch/worker.js';
-import type { WorkerDirectory } from '../../../core/dispatch/worker-directory.js';
-import type { ClientMasters } from '../../../core/feedback/client-masters.js';
-import type { FeedbackDelivery } from '../../../core/feedback/feedback-delivery.js';
-import { trackerHealth, type TrackerHealthDeps } from './tracker-health.js';
-import { isMarkTag } from '../../../store/run-marks.js';
+import { capabilityTags } from '../../../../../shared/job/job-tree.ts';
+import { formatAmount } from '../../../../../shared/job/resources.ts';
+import type { DrainedNodes } from '../../../cluster/drained-nodes.ts';
+import type { StoreClock } from '../../../core/queue/store-clock.ts';
+import type { Node } from '../../../../../shared/grpc/generated/lts/v1/Node.ts';
+import type { Clock } from '../../../../../shared/time/clock.ts';
+import type { Worker } from '../../../core/dispatch/worker.ts';
+import type { WorkerDirectory } from '../../../core/dispatch/worker-directory.ts';
+import type { ClientMasters } from '../../../core/feedback/client-masters.ts';
+import type { FeedbackDelivery } from '../../../core/feedback/feedback-delivery.ts';
+import { trackerHealth, type TrackerHealthDeps } from './tracker-health.ts';
+import { isMarkTag } from '../../../store/run-marks.ts';
 
 /** The facts about a tracker. More are known about this one than about the others. */
 export type TrackerFacts = {

@@ -1,12 +1,12 @@
 /* Whether each tracker reaches the store and the registry, and can be reached. */
-import type { TrackerHealth } from '../../../../../shared/grpc/generated/lts/v1/TrackerHealth.js';
-import type { Warning } from '../../../../../shared/problems/problem-kinds.js';
-import { isGood, type Member, type Registry } from '../../../../../shared/registry/registry.js';
-import type { ClusterView } from '../../../cluster/cluster-view.js';
-import { isUnreachable } from '../../../cluster/membership/address-check.js';
-import type { Membership } from '../../../cluster/membership/membership.js';
-import type { TrackerRow } from '../../../cluster/membership/tracker-board.js';
-import type { AssignedTracker } from '../../../cluster/assign.js';
+import type { TrackerHealth } from '../../../../../shared/grpc/generated/lts/v1/TrackerHealth.ts';
+import type { Warning } from '../../../../../shared/problems/problem-kinds.ts';
+import { isGood, type Member, type Registry } from '../../../../../shared/registry/registry.ts';
+import type { ClusterView } from '../../../cluster/cluster-view.ts';
+import { isUnreachable } from '../../../cluster/membership/address-check.ts';
+import type { Membership } from '../../../cluster/membership/membership.ts';
+import type { TrackerRow } from '../../../cluster/membership/tracker-board.ts';
+import type { AssignedTracker } from '../../../cluster/assign.ts';
 
 export interface TrackerHealthDeps {
   member: () => Member | undefined;

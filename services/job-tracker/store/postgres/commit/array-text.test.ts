@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { arrayText, numbersText } from './array-text.js';
+import { arrayText, numbersText } from './array-text.ts';
 
 it('writes texts so that none ends early or becomes two', () => {
   expect(arrayText([])).toBe('{}');

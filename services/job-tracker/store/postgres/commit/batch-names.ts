@@ -1,6 +1,6 @@
-import type { WorkerIdentity } from '../../queue-rows.js';
-import type { Row } from './row-bytes.js';
-import type { workerNameRow } from './rows.js';
+import type { WorkerIdentity } from '../../queue-rows.ts';
+import type { Row } from './row-bytes.ts';
+import type { workerNameRow } from './rows.ts';
 
 /** Collects the names that a batch uses, so that the server looks each up only once. Rows have their indexes, from 1. */
 export class BatchNames {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { Clashes } from './commit.js';
-import type { OutcomeRow } from './outcomes.js';
+import { Clashes } from './commit.ts';
+import type { OutcomeRow } from './outcomes.ts';
 
 const row = (kind: OutcomeRow['kind']): OutcomeRow => ({ kind, ord: 1 }) as OutcomeRow;
 

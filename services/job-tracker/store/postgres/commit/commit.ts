@@ -1,18 +1,18 @@
-import { messageOf } from '../../../../../shared/errors/lts-error.js';
-import { CommitFailed } from '../../commit-failed.js';
-import type { CommitBatch } from '../../queue-store.js';
-import type { Outcome, Transition } from '../../transitions.js';
-import { arrayText, numbersText } from './array-text.js';
-import { BatchNames } from './batch-names.js';
-import { isClash, outcomesOf, type OutcomeRow } from './outcomes.js';
-import { roundsOf } from './rounds.js';
-import { rowBytes } from './row-bytes.js';
-import { roundRow, workerNameRow } from './rows.js';
-import type { RunStatement } from '../connections/ordered-calls.js';
-import { refused } from '../../common/refused.js';
-import { own } from '../function-sets.js';
-import { PgFailure } from '../pg-errors.js';
-import type { WriteMarks } from '../write-marks.js';
+import { messageOf } from '../../../../../shared/errors/lts-error.ts';
+import { CommitFailed } from '../../commit-failed.ts';
+import type { CommitBatch } from '../../queue-store.ts';
+import type { Outcome, Transition } from '../../transitions.ts';
+import { arrayText, numbersText } from './array-text.ts';
+import { BatchNames } from './batch-names.ts';
+import { isClash, outcomesOf, type OutcomeRow } from './outcomes.ts';
+import { roundsOf } from './rounds.ts';
+import { rowBytes } from './row-bytes.ts';
+import { roundRow, workerNameRow } from './rows.ts';
+import type { RunStatement } from '../connections/ordered-calls.ts';
+import { refused } from '../../common/refused.ts';
+import { own } from '../function-sets.ts';
+import { PgFailure } from '../pg-errors.ts';
+import type { WriteMarks } from '../write-marks.ts';
 
 /** Maximum transitions of a commit. It has 8,192 numbers for owed results, two for each transition. */
 const maxTransitions = 4_095;

@@ -1,13 +1,13 @@
 /** Reads the result of a commit. Each transition begins with the outcome of having had no effect, and the rows change that. */
-import { policyOf } from '../../common/policy-text.js';
-import { runStateOf } from '../../common/run-state-columns.js';
-import { sameJob } from '../../common/same-job.js';
-import { storedTypeClash } from '../../common/type-clash.js';
-import { heldByKeyUntil, type HeldRun } from '../../key-store.js';
-import type { NewlyReady } from '../../queue-rows.js';
-import { firstAnswers } from '../../request-store.js';
-import type { AlterOutcome, Enroll, FireOutcome } from '../../schedule-store.js';
-import type { Admit, CancelOutcome, Outcome, Placement, Transition } from '../../transitions.js';
+import { policyOf } from '../../common/policy-text.ts';
+import { runStateOf } from '../../common/run-state-columns.ts';
+import { sameJob } from '../../common/same-job.ts';
+import { storedTypeClash } from '../../common/type-clash.ts';
+import { heldByKeyUntil, type HeldRun } from '../../key-store.ts';
+import type { NewlyReady } from '../../queue-rows.ts';
+import { firstAnswers } from '../../request-store.ts';
+import type { AlterOutcome, Enroll, FireOutcome } from '../../schedule-store.ts';
+import type { Admit, CancelOutcome, Outcome, Placement, Transition } from '../../transitions.ts';
 
 /** A row that `own.commit` returns. `ord` is the position of its transition in the batch, from 1. */
 export type OutcomeRow = { ord: number } & (

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import type { Enroll, Fire } from '../../schedule-store.js';
-import type { Admit, Finish, Start, Transition } from '../../transitions.js';
-import { BatchNames } from './batch-names.js';
-import { roundsOf } from './rounds.js';
+import type { Enroll, Fire } from '../../schedule-store.ts';
+import type { Admit, Finish, Start, Transition } from '../../transitions.ts';
+import { BatchNames } from './batch-names.ts';
+import { roundsOf } from './rounds.ts';
 
 const policy = { maxRetryTimes: 0, timeoutMs: 0, maxLost: 3, failOnLoss: false };
 const of = { partition: 0, nodeGroup: 'group' };

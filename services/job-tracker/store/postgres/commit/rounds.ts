@@ -3,13 +3,13 @@
  * the last with a few statements for all its rows. The result must be the same as if the transitions ran one after the
  * other, so a transition begins a new round when it would overtake one that it may depend on.
  */
-import type { Enroll, Fire } from '../../schedule-store.js';
-import type { Admit, Transition } from '../../transitions.js';
-import { requestsRow } from '../requests.js';
-import type { BatchNames } from './batch-names.js';
-import type { Row } from './row-bytes.js';
-import type { roundRow } from './rows.js';
-import { admitRow, endRow, enrollRow, fireRow, handRow, otherRow, stateRow } from './transition-rows.js';
+import type { Enroll, Fire } from '../../schedule-store.ts';
+import type { Admit, Transition } from '../../transitions.ts';
+import { requestsRow } from '../requests.ts';
+import type { BatchNames } from './batch-names.ts';
+import type { Row } from './row-bytes.ts';
+import type { roundRow } from './rows.ts';
+import { admitRow, endRow, enrollRow, fireRow, handRow, otherRow, stateRow } from './transition-rows.ts';
 
 export type Round = Row<typeof roundRow>;
 

@@ -3,7 +3,7 @@
  * dimensions, a flag, the type of its elements, its length and first index, and then each element behind its size. A row
  * is its number of fields, and then the type, the size and the bytes of each. The size -1 means NULL.
  */
-import { PgFailure } from '../pg-errors.js';
+import { PgFailure } from '../pg-errors.ts';
 
 /** The types of PostgreSQL that fields may have, and their values in TypeScript. */
 interface Scalars {

@@ -1,5 +1,5 @@
 /** The row types of functions/types.sql, which describes them. A test compares both lists. */
-import type { RowType } from './row-bytes.js';
+import type { RowType } from './row-bytes.ts';
 
 export const workerNameRow = {
   node_id: 'text',

@@ -1,14 +1,14 @@
 /** Turns each kind of transition into its row. `ord` is the position of the transition in its batch, from 1. */
-import { endCauseCode, leftCodes, outcomeCodes, stateCodes } from '../../common/codes.js';
-import { policyOf, policyText } from '../../common/policy-text.js';
-import { runStateColumns } from '../../common/run-state-columns.js';
-import { demandColumn } from '../../demand.js';
-import type { RunState } from '../../run-state-store.js';
-import { type Enroll, type Fire, type FireRun, heldUntil, type PassedTime } from '../../schedule-store.js';
-import type { Admit, Finish, Reassign, Start, Transition } from '../../transitions.js';
-import type { BatchNames } from './batch-names.js';
-import type { Row } from './row-bytes.js';
-import type * as types from './rows.js';
+import { endCauseCode, leftCodes, outcomeCodes, stateCodes } from '../../common/codes.ts';
+import { policyOf, policyText } from '../../common/policy-text.ts';
+import { runStateColumns } from '../../common/run-state-columns.ts';
+import { demandColumn } from '../../demand.ts';
+import type { RunState } from '../../run-state-store.ts';
+import { type Enroll, type Fire, type FireRun, heldUntil, type PassedTime } from '../../schedule-store.ts';
+import type { Admit, Finish, Reassign, Start, Transition } from '../../transitions.ts';
+import type { BatchNames } from './batch-names.ts';
+import type { Row } from './row-bytes.ts';
+import type * as types from './rows.ts';
 
 /** The transitions that the server applies one by one. */
 export type OtherTransition = Exclude<Transition, Admit | Start | Reassign | Finish | Fire | Enroll>;

@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import pg from 'pg';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { driverAddress, readAddress } from '../../../../../shared/postgres/address.js';
-import { serverName } from './connection.js';
-import { connectionInfo } from '../dump.js';
+import { driverAddress, readAddress } from '../../../../../shared/postgres/address.ts';
+import { serverName } from './connection.ts';
+import { connectionInfo } from '../dump.ts';
 
 const seeded = { seed: 36, numRuns: 2_000 };
 

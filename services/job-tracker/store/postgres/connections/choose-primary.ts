@@ -1,7 +1,7 @@
-import { waitForOtherHosts } from '../../../../../shared/postgres/other-hosts.js';
-import type { Clock } from '../../../../../shared/time/clock.js';
-import { failureOf, PgFailure } from '../pg-errors.js';
-import { isFormer, type ServerTimeline } from './timelines.js';
+import { waitForOtherHosts } from '../../../../../shared/postgres/other-hosts.ts';
+import type { Clock } from '../../../../../shared/time/clock.ts';
+import { failureOf, PgFailure } from '../pg-errors.ts';
+import { isFormer, type ServerTimeline } from './timelines.ts';
 
 export class OnlyFormerPrimary extends PgFailure {
   constructor(server: string, isNoted: boolean) {

@@ -1,21 +1,21 @@
 import { Socket } from 'node:net';
 import pg from 'pg';
-import { messageOf } from '../../../../../shared/errors/lts-error.js';
-import type { Clock } from '../../../../../shared/time/clock.js';
-import { withDeadline } from '../../../../../shared/time/deadline.js';
+import { messageOf } from '../../../../../shared/errors/lts-error.ts';
+import type { Clock } from '../../../../../shared/time/clock.ts';
+import { withDeadline } from '../../../../../shared/time/deadline.ts';
 import {
   driverAddress,
   InvalidAddress,
   type PostgresAddress,
   type PostgresHost,
   readAddress,
-} from '../../../../../shared/postgres/address.js';
-import { withOfferedTls } from '../../../../../shared/postgres/offered-tls.js';
-import { choosePrimary } from './choose-primary.js';
-import { readAdoptionText, readNoteText, writeNoteText } from './promotion-note.js';
-import { isFormer, noteTimeline, type ServerTimeline, successorOf } from './timelines.js';
-import { withPassword } from './password-file.js';
-import { PgFailure, refusesConnectionCheck, refusesOptions } from '../pg-errors.js';
+} from '../../../../../shared/postgres/address.ts';
+import { withOfferedTls } from '../../../../../shared/postgres/offered-tls.ts';
+import { choosePrimary } from './choose-primary.ts';
+import { readAdoptionText, readNoteText, writeNoteText } from './promotion-note.ts';
+import { isFormer, noteTimeline, type ServerTimeline, successorOf } from './timelines.ts';
+import { withPassword } from './password-file.ts';
+import { PgFailure, refusesConnectionCheck, refusesOptions } from '../pg-errors.ts';
 
 /** Options of a connection. */
 export interface ConnectionOptions {

@@ -1,5 +1,5 @@
 import type pg from 'pg';
-import { type DurabilitySetting, durabilitySettings } from '../../durability-settings.js';
+import { type DurabilitySetting, durabilitySettings } from '../../durability-settings.ts';
 
 /**
  * Explains why the server can lose confirmed commits when it crashes, or undefined when it cannot. A reload of its

@@ -1,14 +1,14 @@
 import type pg from 'pg';
-import { formatDuration } from '../../../../../shared/time/duration.js';
-import type { Clock } from '../../../../../shared/time/clock.js';
-import { ClockEstimate } from '../../../../../shared/time/clock-estimate.js';
-import type { StoreHealth, StoreWarning } from '../../store-health.js';
-import type { DurabilitySetting } from '../../durability-settings.js';
-import { acksNotDurable } from './durability.js';
-import type { Lanes } from './lanes.js';
-import { PgFailure } from '../pg-errors.js';
-import { anyNoteText } from './promotion-note.js';
-import { acksNotReplicated, standbyMissing } from './replication.js';
+import { formatDuration } from '../../../../../shared/time/duration.ts';
+import type { Clock } from '../../../../../shared/time/clock.ts';
+import { ClockEstimate } from '../../../../../shared/time/clock-estimate.ts';
+import type { StoreHealth, StoreWarning } from '../../store-health.ts';
+import type { DurabilitySetting } from '../../durability-settings.ts';
+import { acksNotDurable } from './durability.ts';
+import type { Lanes } from './lanes.ts';
+import { PgFailure } from '../pg-errors.ts';
+import { anyNoteText } from './promotion-note.ts';
+import { acksNotReplicated, standbyMissing } from './replication.ts';
 
 /** Limits beyond which there is a warning. */
 export interface WarningLimits {

@@ -1,9 +1,9 @@
 import type pg from 'pg';
-import { backoffMs } from '../../../../../shared/time/backoff.js';
-import type { Clock, Timer } from '../../../../../shared/time/clock.js';
-import { withDeadline } from '../../../../../shared/time/deadline.js';
-import { Connection, type ConnectionOptions, requireWritable, serverName } from './connection.js';
-import { failureOf, PgFailure } from '../pg-errors.js';
+import { backoffMs } from '../../../../../shared/time/backoff.ts';
+import type { Clock, Timer } from '../../../../../shared/time/clock.ts';
+import { withDeadline } from '../../../../../shared/time/deadline.ts';
+import { Connection, type ConnectionOptions, requireWritable, serverName } from './connection.ts';
+import { failureOf, PgFailure } from '../pg-errors.ts';
 
 /** Options of a lane. */
 export interface LaneOptions extends ConnectionOptions {

@@ -1,10 +1,10 @@
 import type pg from 'pg';
-import type { Clock } from '../../../../../shared/time/clock.js';
-import { readAddress } from '../../../../../shared/postgres/address.js';
-import { OnlyFormerPrimary } from './choose-primary.js';
-import { Connection, knownPoolers, requireWritable } from './connection.js';
-import { Lane, type LaneOptions } from './lane.js';
-import type { PgFailure } from '../pg-errors.js';
+import type { Clock } from '../../../../../shared/time/clock.ts';
+import { readAddress } from '../../../../../shared/postgres/address.ts';
+import { OnlyFormerPrimary } from './choose-primary.ts';
+import { Connection, knownPoolers, requireWritable } from './connection.ts';
+import { Lane, type LaneOptions } from './lane.ts';
+import type { PgFailure } from '../pg-errors.ts';
 
 /** Address of the server, and options of the calls. */
 export interface LanesOptions {

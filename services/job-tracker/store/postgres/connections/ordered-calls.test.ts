@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { systemClock } from '../../../../../shared/time/clock.js';
-import { settle } from '../../../../../test/kit/virtual-clock.js';
-import type { Lane } from './lane.js';
-import { type CallKind, OrderedCalls } from './ordered-calls.js';
+import { systemClock } from '../../../../../shared/time/clock.ts';
+import { settle } from '../../../../../test/kit/virtual-clock.ts';
+import type { Lane } from './lane.ts';
+import { type CallKind, OrderedCalls } from './ordered-calls.ts';
 
 interface Stage {
   /** Statements in the order in which they were sent. */

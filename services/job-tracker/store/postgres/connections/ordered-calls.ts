@@ -1,7 +1,7 @@
 import type pg from 'pg';
-import type { Clock } from '../../../../../shared/time/clock.js';
-import type { Lane, Sending } from './lane.js';
-import { PgFailure } from '../pg-errors.js';
+import type { Clock } from '../../../../../shared/time/clock.ts';
+import type { Lane, Sending } from './lane.ts';
+import { PgFailure } from '../pg-errors.ts';
 
 /** Runs the statements of one call within its deadline. */
 export type RunStatement = <R extends pg.QueryResultRow>(

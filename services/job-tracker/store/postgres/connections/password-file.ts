@@ -1,7 +1,7 @@
-import { readSecretLine } from '../../../../../shared/config/secret-line.js';
-import { messageOf } from '../../../../../shared/errors/lts-error.js';
-import { PgFailure } from '../pg-errors.js';
-import type { PostgresAddress } from '../../../../../shared/postgres/address.js';
+import { readSecretLine } from '../../../../../shared/config/secret-line.ts';
+import { messageOf } from '../../../../../shared/errors/lts-error.ts';
+import { PgFailure } from '../pg-errors.ts';
+import type { PostgresAddress } from '../../../../../shared/postgres/address.ts';
 
 /** The parameter with which an address carries the path of the file to each connection. */
 const parameter = 'lts_password_file';

@@ -1,5 +1,5 @@
 import type pg from 'pg';
-import type { StoreWarning } from '../../store-health.js';
+import type { StoreWarning } from '../../store-health.ts';
 
 /** Levels at which a commit waits for a standby that is named as synchronous. */
 const waitingLevels = ['remote_write', 'on', 'remote_apply'];

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { isFormer, keepTimelines, loadTimelines, noteTimeline, timelinesOf } from './timelines.js';
+import { isFormer, keepTimelines, loadTimelines, noteTimeline, timelinesOf } from './timelines.ts';
 
 it.each<[string, string, string, boolean]>([
   ['an installation applies to other hosts', '7', 'c:1/lts', true],

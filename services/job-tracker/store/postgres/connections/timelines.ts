@@ -1,7 +1,7 @@
 import { appendFileSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { makeDataFolder } from '../../../../../shared/disk/data-folder.js';
-import type { Timeline, Timelines } from '../../rewinds.js';
+import { makeDataFolder } from '../../../../../shared/disk/data-folder.ts';
+import type { Timeline, Timelines } from '../../rewinds.ts';
 
 /*
  * A former primary that keeps running, or is started again, accepts writes too. So the highest timeline wins, and a

@@ -1,10 +1,10 @@
-import type { GroupChoice } from '../../group-choice.js';
-import type { FeedbackRow } from '../../log-and-feedback-rows.js';
-import { isRunKey, taskIdOf } from '../../task-key.js';
-import { finalStateOf, outcomeOf } from '../../common/codes.js';
-import type { RunStatement } from '../connections/ordered-calls.js';
-import { type QueuePlace, queueStart, seqAfter } from '../../../../../shared/grpc/pages.js';
-import { own } from '../function-sets.js';
+import type { GroupChoice } from '../../group-choice.ts';
+import type { FeedbackRow } from '../../log-and-feedback-rows.ts';
+import { isRunKey, taskIdOf } from '../../task-key.ts';
+import { finalStateOf, outcomeOf } from '../../common/codes.ts';
+import type { RunStatement } from '../connections/ordered-calls.ts';
+import { type QueuePlace, queueStart, seqAfter } from '../../../../../shared/grpc/pages.ts';
+import { own } from '../function-sets.ts';
 
 interface FeedbackData extends Omit<FeedbackRow, 'state' | 'outcome'> {
   state: number;

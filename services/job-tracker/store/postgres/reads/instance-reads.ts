@@ -9,14 +9,14 @@ import type {
   LivePage,
   PartCount,
   PartOutline,
-} from '../../status-store.js';
-import { stateCodes, stateOf } from '../../common/codes.js';
+} from '../../status-store.ts';
+import { stateCodes, stateOf } from '../../common/codes.ts';
 import {
   type AttemptColumns,
   toAttemptRow,
   type InstanceColumns,
   toInstanceRow,
-} from '../../common/instance-columns.js';
+} from '../../common/instance-columns.ts';
 import {
   countSearch,
   maxOutlineBytes,
@@ -24,14 +24,14 @@ import {
   type OutlineColumns,
   outlineSearch,
   toOutline,
-} from '../../common/part-outlines.js';
-import { isOpen, page, pageByTask } from '../../page.js';
-import { codesOf, findRuns } from '../search/find-runs.js';
-import type { RunStatement } from '../connections/ordered-calls.js';
-import { byteLimited } from './page-bytes.js';
-import { sqlCodes } from '../sql-codes.js';
-import { isInBackoff } from '../failures.js';
-import { own } from '../function-sets.js';
+} from '../../common/part-outlines.ts';
+import { isOpen, page, pageByTask } from '../../page.ts';
+import { codesOf, findRuns } from '../search/find-runs.ts';
+import type { RunStatement } from '../connections/ordered-calls.ts';
+import { byteLimited } from './page-bytes.ts';
+import { sqlCodes } from '../sql-codes.ts';
+import { isInBackoff } from '../failures.ts';
+import { own } from '../function-sets.ts';
 
 /** Maximum number of instances that one page of a list checks. */
 const scanRows = 5_000;

@@ -1,8 +1,8 @@
-import type { JournalChunk } from '../../../../../shared/workflow/journal-chunks.js';
-import { chunksPerPage, type JournalQueries, type MessageCounts, type MessageRow } from '../../journal-store.js';
-import { page } from '../../page.js';
-import type { RunStatement } from '../connections/ordered-calls.js';
-import { byteLimited } from './page-bytes.js';
+import type { JournalChunk } from '../../../../../shared/workflow/journal-chunks.ts';
+import { chunksPerPage, type JournalQueries, type MessageCounts, type MessageRow } from '../../journal-store.ts';
+import { page } from '../../page.ts';
+import type { RunStatement } from '../connections/ordered-calls.ts';
+import { byteLimited } from './page-bytes.ts';
 
 const chunksSql = `SELECT number, records, results FROM (${byteLimited(
   `SELECT number, records, CASE WHEN $4 THEN results ELSE '' END AS results FROM lts.chunk

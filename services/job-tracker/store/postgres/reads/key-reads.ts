@@ -1,8 +1,8 @@
-import { hasOwnLimits, type KeyData, keyLimitColumns, keyPhases, keyRowOf } from '../../common/key-limit-columns.js';
-import type { KeyHold, KeyRow } from '../../key-store.js';
-import { arrayText } from '../commit/array-text.js';
-import type { RunStatement } from '../connections/ordered-calls.js';
-import { own } from '../function-sets.js';
+import { hasOwnLimits, type KeyData, keyLimitColumns, keyPhases, keyRowOf } from '../../common/key-limit-columns.ts';
+import type { KeyHold, KeyRow } from '../../key-store.ts';
+import { arrayText } from '../commit/array-text.ts';
+import type { RunStatement } from '../connections/ordered-calls.ts';
+import { own } from '../function-sets.ts';
 
 const groupId = '(SELECT group_id FROM lts.node_group WHERE name = $1)';
 const keyAfter = (name: string): string =>

@@ -1,5 +1,5 @@
-import type { RunStatement } from '../connections/ordered-calls.js';
-import { sqlCodes } from '../sql-codes.js';
+import type { RunStatement } from '../connections/ordered-calls.ts';
+import { sqlCodes } from '../sql-codes.ts';
 
 /** `OFFSET 0` makes each id a look-up in an index, whatever the statistics say. */
 const liveTasksSql = `SELECT k FROM lts.node_group g, unnest($2::text[]) k WHERE g.name = $1

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import type { RunStatement } from '../connections/ordered-calls.js';
-import { load } from './owner-reads.js';
-import { PgFailure } from '../pg-errors.js';
+import type { RunStatement } from '../connections/ordered-calls.ts';
+import { load } from './owner-reads.ts';
+import { PgFailure } from '../pg-errors.ts';
 
 it('loads partitions in parts if all together take too long', async () => {
   const asked = new Set<string>();

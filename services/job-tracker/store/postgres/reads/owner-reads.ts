@@ -5,21 +5,21 @@ import {
   type ReadyKey,
   type ReadyRow,
   smallJobBytes,
-} from '../../queue-rows.js';
-import type { LoadedPartition } from '../../queue-store.js';
-import { type KeyLimitColumns, keyLimitColumns, keyLimitsOf } from '../../common/key-limit-columns.js';
-import { allKeys, heldByKeyUntil } from '../../key-store.js';
-import { startOfOrder } from '../../ready-key.js';
-import { taskIdOf } from '../../task-key.js';
-import { policyOf } from '../../common/policy-text.js';
-import { arrayText, numbersText } from '../commit/array-text.js';
-import { demandSql } from '../../demand.js';
-import type { RunStatement } from '../connections/ordered-calls.js';
-import { PgFailure } from '../pg-errors.js';
-import { loadSchedules } from './schedule-reads.js';
-import { sqlCodes } from '../sql-codes.js';
-import { type LimitColumns, limitColumns, limitsOf } from '../../common/group-limit-columns.js';
-import { own } from '../function-sets.js';
+} from '../../queue-rows.ts';
+import type { LoadedPartition } from '../../queue-store.ts';
+import { type KeyLimitColumns, keyLimitColumns, keyLimitsOf } from '../../common/key-limit-columns.ts';
+import { allKeys, heldByKeyUntil } from '../../key-store.ts';
+import { startOfOrder } from '../../ready-key.ts';
+import { taskIdOf } from '../../task-key.ts';
+import { policyOf } from '../../common/policy-text.ts';
+import { arrayText, numbersText } from '../commit/array-text.ts';
+import { demandSql } from '../../demand.ts';
+import type { RunStatement } from '../connections/ordered-calls.ts';
+import { PgFailure } from '../pg-errors.ts';
+import { loadSchedules } from './schedule-reads.ts';
+import { sqlCodes } from '../sql-codes.ts';
+import { type LimitColumns, limitColumns, limitsOf } from '../../common/group-limit-columns.ts';
+import { own } from '../function-sets.ts';
 
 /**
  * Reads of an owner, in the order of its commits. They find rows of `live` by an index, and fetch the rest of each row

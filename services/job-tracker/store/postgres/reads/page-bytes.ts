@@ -1,4 +1,4 @@
-import { pageBytes, rowBytes } from '../../page.js';
+import { pageBytes, rowBytes } from '../../page.ts';
 
 /** Limits the rows of a select to the size of a page. The server does not even send the others. */
 export function byteLimited(select: string, texts: string | readonly string[], order: string): string {

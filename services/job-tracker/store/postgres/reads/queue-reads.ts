@@ -1,12 +1,12 @@
-import type { StoredLogRow } from '../../log-and-feedback-rows.js';
-import type { ReadyDemands, ReadyKey } from '../../queue-rows.js';
-import { startOfOrder } from '../../ready-key.js';
-import { levelOf } from '../../common/codes.js';
-import { page } from '../../page.js';
-import { demandSql } from '../../demand.js';
-import type { RunStatement } from '../connections/ordered-calls.js';
-import { byteLimited } from './page-bytes.js';
-import { sqlCodes } from '../sql-codes.js';
+import type { StoredLogRow } from '../../log-and-feedback-rows.ts';
+import type { ReadyDemands, ReadyKey } from '../../queue-rows.ts';
+import { startOfOrder } from '../../ready-key.ts';
+import { levelOf } from '../../common/codes.ts';
+import { page } from '../../page.ts';
+import { demandSql } from '../../demand.ts';
+import type { RunStatement } from '../connections/ordered-calls.ts';
+import { byteLimited } from './page-bytes.ts';
+import { sqlCodes } from '../sql-codes.ts';
 
 interface LogData extends Omit<StoredLogRow, 'level'> {
   level: number;

@@ -1,4 +1,4 @@
-import { runPhaseOf } from '../../common/run-phase.js';
+import { runPhaseOf } from '../../common/run-phase.ts';
 import {
   type GuardedRun,
   heldUntil,
@@ -9,18 +9,18 @@ import {
   type ScheduleKey,
   type ScheduleQueries,
   type ScheduleRow,
-} from '../../schedule-store.js';
-import type { GroupChoice } from '../../group-choice.js';
-import { leftBy, stateCodes as instanceStates } from '../../common/codes.js';
-import { unguardedRunKeys } from '../../task-key.js';
-import { policyOf } from '../../common/policy-text.js';
-import { searchPast } from '../../common/search-past.js';
-import { smallJobBytes } from '../../queue-rows.js';
-import { numbersText } from '../commit/array-text.js';
-import { findRuns } from '../search/find-runs.js';
-import type { RunStatement } from '../connections/ordered-calls.js';
-import { sqlCodes } from '../sql-codes.js';
-import { own } from '../function-sets.js';
+} from '../../schedule-store.ts';
+import type { GroupChoice } from '../../group-choice.ts';
+import { leftBy, stateCodes as instanceStates } from '../../common/codes.ts';
+import { unguardedRunKeys } from '../../task-key.ts';
+import { policyOf } from '../../common/policy-text.ts';
+import { searchPast } from '../../common/search-past.ts';
+import { smallJobBytes } from '../../queue-rows.ts';
+import { numbersText } from '../commit/array-text.ts';
+import { findRuns } from '../search/find-runs.ts';
+import type { RunStatement } from '../connections/ordered-calls.ts';
+import { sqlCodes } from '../sql-codes.ts';
+import { own } from '../function-sets.ts';
 
 /** Reads of schedules. They find rows by an index, and fetch the rest of each row behind OFFSET 0. */
 

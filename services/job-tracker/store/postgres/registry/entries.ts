@@ -1,15 +1,15 @@
-import { LtsError } from '../../../../../shared/errors/lts-error.js';
-import type { Logger } from '../../../../../shared/log/logger.js';
-import { Listeners } from '../../../../../shared/registry/listeners.js';
-import { compareMembers, decodeMember } from '../../../../../shared/registry/member-codec.js';
-import { oneTimeEvent } from '../../../../../shared/one-time-event.js';
+import { LtsError } from '../../../../../shared/errors/lts-error.ts';
+import type { Logger } from '../../../../../shared/log/logger.ts';
+import { Listeners } from '../../../../../shared/registry/listeners.ts';
+import { compareMembers, decodeMember } from '../../../../../shared/registry/member-codec.ts';
+import { oneTimeEvent } from '../../../../../shared/one-time-event.ts';
 import type {
   Election,
   Member,
   MemberKind,
   Registration,
   Subscription,
-} from '../../../../../shared/registry/registry.js';
+} from '../../../../../shared/registry/registry.ts';
 
 export const memberList = (kind: MemberKind): string => `members/${kind}`;
 export const electionList = (name: string): string => `elections/${name}`;

@@ -1,6 +1,6 @@
-import { oldTrackersError, oldestTracker, refuseOldTrackers } from '../../oldest-tracker.js';
-import type { Connection } from '../connections/connection.js';
-import { holders, leasedTrackers, namedRegistry } from './stored-registry.js';
+import { oldTrackersError, oldestTracker, refuseOldTrackers } from '../../oldest-tracker.ts';
+import type { Connection } from '../connections/connection.ts';
+import { holders, leasedTrackers, namedRegistry } from './stored-registry.ts';
 
 /**
  * Throws TRACKERS_RUNNING if the database shows a running tracker that is older than `oldestTracker`. The holders

@@ -1,14 +1,14 @@
-import { LtsError } from '../../../../../shared/errors/lts-error.js';
-import type { Logger } from '../../../../../shared/log/logger.js';
+import { LtsError } from '../../../../../shared/errors/lts-error.ts';
+import type { Logger } from '../../../../../shared/log/logger.ts';
 import {
   checkCandidate,
   checkDocumentPath,
   checkDocumentSize,
   checkExpected,
   checkName,
-} from '../../../../../shared/registry/limits.js';
-import { Listeners } from '../../../../../shared/registry/listeners.js';
-import { checkMember, encodeMember } from '../../../../../shared/registry/member-codec.js';
+} from '../../../../../shared/registry/limits.ts';
+import { Listeners } from '../../../../../shared/registry/listeners.ts';
+import { checkMember, encodeMember } from '../../../../../shared/registry/member-codec.ts';
 import type {
   DocumentValue,
   Election,
@@ -20,7 +20,7 @@ import type {
   RegistryDocument,
   RegistryState,
   Subscription,
-} from '../../../../../shared/registry/registry.js';
+} from '../../../../../shared/registry/registry.ts';
 import {
   electionList,
   memberList,
@@ -28,8 +28,8 @@ import {
   type OwnEntry,
   PostgresElection,
   PostgresRegistration,
-} from './entries.js';
-import { type Beat, Session, type SessionOptions, type StoredEntry, type WantedEntry } from './session.js';
+} from './entries.ts';
+import { type Beat, Session, type SessionOptions, type StoredEntry, type WantedEntry } from './session.ts';
 
 /** A subscription. It reads from the last beat, and calls its listener if that differs from what it has shown. */
 interface Watch {

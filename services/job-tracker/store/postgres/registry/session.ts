@@ -1,16 +1,16 @@
 import { randomUUID } from 'node:crypto';
 import type pg from 'pg';
-import { LtsError } from '../../../../../shared/errors/lts-error.js';
-import type { Logger } from '../../../../../shared/log/logger.js';
-import { Outage } from '../../../../../shared/log/outage.js';
-import { Listeners } from '../../../../../shared/registry/listeners.js';
-import { oneTimeEvent } from '../../../../../shared/one-time-event.js';
-import type { RegistryState } from '../../../../../shared/registry/registry.js';
-import type { Clock, Timer } from '../../../../../shared/time/clock.js';
-import { withDeadline } from '../../../../../shared/time/deadline.js';
-import { every } from '../../../../../shared/time/every.js';
-import { Connection, requireWritable, serverName } from '../connections/connection.js';
-import { failureOf } from '../pg-errors.js';
+import { LtsError } from '../../../../../shared/errors/lts-error.ts';
+import type { Logger } from '../../../../../shared/log/logger.ts';
+import { Outage } from '../../../../../shared/log/outage.ts';
+import { Listeners } from '../../../../../shared/registry/listeners.ts';
+import { oneTimeEvent } from '../../../../../shared/one-time-event.ts';
+import type { RegistryState } from '../../../../../shared/registry/registry.ts';
+import type { Clock, Timer } from '../../../../../shared/time/clock.ts';
+import { withDeadline } from '../../../../../shared/time/deadline.ts';
+import { every } from '../../../../../shared/time/every.ts';
+import { Connection, requireWritable, serverName } from '../connections/connection.ts';
+import { failureOf } from '../pg-errors.ts';
 
 export interface SessionOptions {
   url: string;

@@ -1,8 +1,8 @@
 /** Access to the registry's tables without a session, for the opening and the tools of a store. */
-import type { Member, RegistryKind } from '../../../../../shared/registry/registry.js';
-import { admitRegistry } from '../../named-registry.js';
-import type { Connection } from '../connections/connection.js';
-import { memberList, membersOf } from './entries.js';
+import type { Member, RegistryKind } from '../../../../../shared/registry/registry.ts';
+import { admitRegistry } from '../../named-registry.ts';
+import type { Connection } from '../connections/connection.ts';
+import { memberList, membersOf } from './entries.ts';
 
 /** Returns the registry that the store names. The schema may be of an earlier release. */
 export async function namedRegistry(connection: Connection): Promise<string | undefined> {

@@ -1,8 +1,8 @@
 /** Erasure of ended runs, and its reads. */
-import { arrivalsPerPage, type ContentColumns, erasedColumns, erasedPerStep } from '../../common/erased-columns.js';
-import type { DuplicatePage } from '../../status-store.js';
-import type { RunStatement } from '../connections/ordered-calls.js';
-import { sqlCodes } from '../sql-codes.js';
+import { arrivalsPerPage, type ContentColumns, erasedColumns, erasedPerStep } from '../../common/erased-columns.ts';
+import type { DuplicatePage } from '../../status-store.ts';
+import type { RunStatement } from '../connections/ordered-calls.ts';
+import { sqlCodes } from '../sql-codes.ts';
 
 type Content = ContentColumns & { id: string };
 

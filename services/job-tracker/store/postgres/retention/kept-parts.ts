@@ -1,7 +1,7 @@
-import { partIds } from '../../../../../shared/workflow/part-id.js';
-import { heldUntil } from '../../schedule-store.js';
-import type { RunStatement } from '../connections/ordered-calls.js';
-import { own } from '../function-sets.js';
+import { partIds } from '../../../../../shared/workflow/part-id.ts';
+import { heldUntil } from '../../schedule-store.ts';
+import type { RunStatement } from '../connections/ordered-calls.ts';
+import { own } from '../function-sets.ts';
 
 /** Ids that were made from one time up to another, in tables of their own. */
 interface TimePartition {

@@ -1,7 +1,7 @@
 /** Finds the runs that their group keeps beyond the retention, with their parts and steps. */
-import { keptUntilSql } from '../../common/kept-runs.js';
-import type { RunStatement } from '../connections/ordered-calls.js';
-import { own } from '../function-sets.js';
+import { keptUntilSql } from '../../common/kept-runs.ts';
+import type { RunStatement } from '../connections/ordered-calls.ts';
+import { own } from '../function-sets.ts';
 
 /** Maximum number of such runs that move out of a time partition. Commits wait for the move. */
 export const maxKeptRuns = 25_000;

@@ -1,6 +1,6 @@
-import type { Clock } from '../../../../../shared/time/clock.js';
-import type { RunStatement } from '../connections/ordered-calls.js';
-import { type RetentionLimits, makeTimePartitions, readSizes } from './time-partitions.js';
+import type { Clock } from '../../../../../shared/time/clock.ts';
+import type { RunStatement } from '../connections/ordered-calls.ts';
+import { type RetentionLimits, makeTimePartitions, readSizes } from './time-partitions.ts';
 
 /**
  * Maximum time between two creations of time partitions. With a limit by size they are more frequent, since the pace

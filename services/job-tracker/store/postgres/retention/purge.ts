@@ -1,15 +1,15 @@
-import type { Clock } from '../../../../../shared/time/clock.js';
-import { partIds, partPrefixOf } from '../../../../../shared/workflow/part-id.js';
-import type { Connection } from '../connections/connection.js';
-import type { RunStatement } from '../connections/ordered-calls.js';
-import type { PartitionMaker } from './partition-maker.js';
-import { keptParts } from './kept-parts.js';
-import { renewTimePartition } from './renew-time-partition.js';
-import { dayMs, dropTimePartition, readTimePartitions } from './time-partitions.js';
-import { purgeRequests } from '../requests.js';
-import { sqlCodes } from '../sql-codes.js';
-import { keptRuns, maxKeptRuns } from './kept-runs.js';
-import { longestKeepSql } from '../../common/kept-runs.js';
+import type { Clock } from '../../../../../shared/time/clock.ts';
+import { partIds, partPrefixOf } from '../../../../../shared/workflow/part-id.ts';
+import type { Connection } from '../connections/connection.ts';
+import type { RunStatement } from '../connections/ordered-calls.ts';
+import type { PartitionMaker } from './partition-maker.ts';
+import { keptParts } from './kept-parts.ts';
+import { renewTimePartition } from './renew-time-partition.ts';
+import { dayMs, dropTimePartition, readTimePartitions } from './time-partitions.ts';
+import { purgeRequests } from '../requests.ts';
+import { sqlCodes } from '../sql-codes.ts';
+import { keptRuns, maxKeptRuns } from './kept-runs.ts';
+import { longestKeepSql } from '../../common/kept-runs.ts';
 
 /** Maximum number of instances that one statement deletes. */
 const stepInstances = 500;

@@ -1,6 +1,6 @@
-import type { Connection } from '../connections/connection.js';
-import type { RunStatement } from '../connections/ordered-calls.js';
-import type { OnConnection } from './purge.js';
+import type { Connection } from '../connections/connection.ts';
+import type { RunStatement } from '../connections/ordered-calls.ts';
+import type { OnConnection } from './purge.ts';
 
 /** Size that an index reaches between two vacuums under full load. */
 const defaultSpareBytes = 128 * 1024 * 1024;

@@ -1,6 +1,6 @@
-import type { Connection } from '../connections/connection.js';
-import { partsOf, stayIn } from './kept-parts.js';
-import type { RunStatement } from '../connections/ordered-calls.js';
+import type { Connection } from '../connections/connection.ts';
+import { partsOf, stayIn } from './kept-parts.ts';
+import type { RunStatement } from '../connections/ordered-calls.ts';
 import {
   hasLargeJournals,
   isTransient,
@@ -9,7 +9,7 @@ import {
   maxMovedRuns,
   type TimePartition,
   tables,
-} from './time-partitions.js';
+} from './time-partitions.ts';
 
 /** The histories in which waiting instances have no rows, unless they have a state. */
 const ofBegun = tables.filter((table) => table !== 'instance');

@@ -1,12 +1,12 @@
-import type { Clock } from '../../../../../shared/time/clock.js';
-import { heldUntil } from '../../schedule-store.js';
-import type { PartitionMaker } from './partition-maker.js';
-import type { RunStatement } from '../connections/ordered-calls.js';
-import { keptParts } from './kept-parts.js';
-import { deleteSql, recheckMs, type OnConnection } from './purge.js';
-import { renewTimePartition } from './renew-time-partition.js';
-import { dropTimePartition, isTransient, readSizes, type TimePartition } from './time-partitions.js';
-import { own } from '../function-sets.js';
+import type { Clock } from '../../../../../shared/time/clock.ts';
+import { heldUntil } from '../../schedule-store.ts';
+import type { PartitionMaker } from './partition-maker.ts';
+import type { RunStatement } from '../connections/ordered-calls.ts';
+import { keptParts } from './kept-parts.ts';
+import { deleteSql, recheckMs, type OnConnection } from './purge.ts';
+import { renewTimePartition } from './renew-time-partition.ts';
+import { dropTimePartition, isTransient, readSizes, type TimePartition } from './time-partitions.ts';
+import { own } from '../function-sets.ts';
 
 /** Maximum number of rows of the default partitions that one statement reads. */
 const stepInstances = 500;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { partitionMs } from './time-partitions.js';
+import { partitionMs } from './time-partitions.ts';
 
 const minuteMs = 60_000;
 

@@ -1,7 +1,7 @@
-import type { Connection } from '../connections/connection.js';
-import { partsOf, stayIn } from './kept-parts.js';
-import type { RunStatement } from '../connections/ordered-calls.js';
-import { PgFailure } from '../pg-errors.js';
+import type { Connection } from '../connections/connection.ts';
+import { partsOf, stayIn } from './kept-parts.ts';
+import type { RunStatement } from '../connections/ordered-calls.ts';
+import { PgFailure } from '../pg-errors.ts';
 
 /** The part of a connection that is used here. */
 type Session = Pick<Connection, 'query' | 'isLost'>;

@@ -1,8 +1,8 @@
-import type { InstanceFilter } from '../../status-store.js';
-import { stateCodes } from '../../common/codes.js';
-import type { RunStatement } from '../connections/ordered-calls.js';
-import { findBackoffs } from '../failures.js';
-import { own } from '../function-sets.js';
+import type { InstanceFilter } from '../../status-store.ts';
+import { stateCodes } from '../../common/codes.ts';
+import type { RunStatement } from '../connections/ordered-calls.ts';
+import { findBackoffs } from '../failures.ts';
+import { own } from '../function-sets.ts';
 
 /** Arrivals that may match, newest first. None is missing from `reached` on. */
 export interface Found {

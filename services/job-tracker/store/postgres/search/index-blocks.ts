@@ -1,5 +1,5 @@
-import type { RunStatement } from '../connections/ordered-calls.js';
-import { own } from '../function-sets.js';
+import type { RunStatement } from '../connections/ordered-calls.ts';
+import { own } from '../function-sets.ts';
 
 /** Maximum number of blocks that one call indexes. A large store of a former release has many. */
 const maxNewBlocks = 64;

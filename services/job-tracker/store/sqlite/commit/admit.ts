@@ -1,18 +1,18 @@
-import { idToBytes } from '../../../../../shared/ids.js';
-import type { Admit, AdmitOutcome, Placement } from '../../transitions.js';
-import { isPartKey } from '../../task-key.js';
-import { stateCodes } from '../../common/codes.js';
-import { policyOf, policyText } from '../../common/policy-text.js';
-import { storedTypeClash } from '../../common/type-clash.js';
-import { endWaiting } from './ended-row.js';
-import type { Facts } from './facts-cache.js';
-import { KeyStarts, startNewInKey } from './key-starts.js';
-import { answerAgain, answers, forget, ignore, isForgotten, storedId } from './known-ids.js';
-import { scheduleOf } from './live-schedules.js';
-import { countsOf, leaveQueue } from './queued.js';
-import type { TaskRow } from './writer-sql.js';
-import { enqueue, factsOf, marksOf, noCounts, type WriterState } from './writer-state.js';
-import { addState } from './run-states.js';
+import { idToBytes } from '../../../../../shared/ids.ts';
+import type { Admit, AdmitOutcome, Placement } from '../../transitions.ts';
+import { isPartKey } from '../../task-key.ts';
+import { stateCodes } from '../../common/codes.ts';
+import { policyOf, policyText } from '../../common/policy-text.ts';
+import { storedTypeClash } from '../../common/type-clash.ts';
+import { endWaiting } from './ended-row.ts';
+import type { Facts } from './facts-cache.ts';
+import { KeyStarts, startNewInKey } from './key-starts.ts';
+import { answerAgain, answers, forget, ignore, isForgotten, storedId } from './known-ids.ts';
+import { scheduleOf } from './live-schedules.ts';
+import { countsOf, leaveQueue } from './queued.ts';
+import type { TaskRow } from './writer-sql.ts';
+import { enqueue, factsOf, marksOf, noCounts, type WriterState } from './writer-state.ts';
+import { addState } from './run-states.ts';
 
 /**
  * Accepts a job (step 1). A known id gets its first answer again. A task has at most one current instance,

@@ -1,9 +1,9 @@
-import type { Alter, AlterOutcome } from '../../schedule-store.js';
-import { oneTime } from '../../ran-record.js';
-import { areTooMany, stopRuns } from './end-runs.js';
-import { endSchedule, letGoOn, newSeriesOf, scheduleOf } from './live-schedules.js';
-import type { LiveSchedule } from './schedule-sql.js';
-import type { WriterState } from './writer-state.js';
+import type { Alter, AlterOutcome } from '../../schedule-store.ts';
+import { oneTime } from '../../ran-record.ts';
+import { areTooMany, stopRuns } from './end-runs.ts';
+import { endSchedule, letGoOn, newSeriesOf, scheduleOf } from './live-schedules.ts';
+import type { LiveSchedule } from './schedule-sql.ts';
+import type { WriterState } from './writer-state.ts';
 
 /** Suspends, resumes or deletes a schedule, or sets its next time. */
 export function alter(w: WriterState, t: Alter): AlterOutcome {

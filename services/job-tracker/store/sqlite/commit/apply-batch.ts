@@ -1,25 +1,25 @@
-import type { CommitBatch, HeldEpoch } from '../../queue-store.js';
-import type { Outcome, Transition } from '../../transitions.js';
-import { admit } from './admit.js';
-import { alter } from './alter.js';
-import { applyBulk, bulkLength, minInBulk } from './bulk.js';
-import { cancel } from './cancel.js';
-import { endRuns } from './end-runs.js';
-import { enroll } from './enroll.js';
-import { fire } from './fire.js';
-import { hurry } from './hurry.js';
-import { freeKey } from './key-holds.js';
-import { limitKey, rest, storeNotedKeys } from './key-turns.js';
-import { passMessages, save, see, sendMessage, signal } from './run-states.js';
-import { finish, late, promote, reassign, start } from './run-transitions.js';
-import { refused } from '../../common/refused.js';
-import type { Limit, LimitOutcome } from '../../group-limits.js';
-import { heldUntil, type Release, type ReleaseOutcome } from '../../schedule-store.js';
-import { addRequest } from '../requests.js';
-import { kindOf } from '../sqlite-errors.js';
-import { StoreFailure } from '../store-failure.js';
-import { enqueueFreed, factsOf, noCounts, type WriterState } from './writer-state.js';
-import { limitNames } from '../../common/group-limit-columns.js';
+import type { CommitBatch, HeldEpoch } from '../../queue-store.ts';
+import type { Outcome, Transition } from '../../transitions.ts';
+import { admit } from './admit.ts';
+import { alter } from './alter.ts';
+import { applyBulk, bulkLength, minInBulk } from './bulk.ts';
+import { cancel } from './cancel.ts';
+import { endRuns } from './end-runs.ts';
+import { enroll } from './enroll.ts';
+import { fire } from './fire.ts';
+import { hurry } from './hurry.ts';
+import { freeKey } from './key-holds.ts';
+import { limitKey, rest, storeNotedKeys } from './key-turns.ts';
+import { passMessages, save, see, sendMessage, signal } from './run-states.ts';
+import { finish, late, promote, reassign, start } from './run-transitions.ts';
+import { refused } from '../../common/refused.ts';
+import type { Limit, LimitOutcome } from '../../group-limits.ts';
+import { heldUntil, type Release, type ReleaseOutcome } from '../../schedule-store.ts';
+import { addRequest } from '../requests.ts';
+import { kindOf } from '../sqlite-errors.ts';
+import { StoreFailure } from '../store-failure.ts';
+import { enqueueFreed, factsOf, noCounts, type WriterState } from './writer-state.ts';
+import { limitNames } from '../../common/group-limit-columns.ts';
 
 /** Applies the batch in the open transaction and returns one outcome each, in order. */
 export function applyBatch(w: WriterState, batch: CommitBatch): Outcome[] {

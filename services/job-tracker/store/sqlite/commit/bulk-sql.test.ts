@@ -1,7 +1,7 @@
 import Database from 'better-sqlite3';
 import { expect, it } from 'vitest';
-import { prepareBulkSql } from './bulk-sql.js';
-import { migrate } from '../migrate.js';
+import { prepareBulkSql } from './bulk-sql.ts';
+import { migrate } from '../migrate.ts';
 
 it.each([
   ['execute', 'ready USING PRIMARY KEY (group_id=? AND priority=? AND due_at=? AND seq=?)'],

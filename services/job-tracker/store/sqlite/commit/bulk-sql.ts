@@ -1,6 +1,6 @@
 import type { Database, Statement } from 'better-sqlite3';
-import { endCauseCode } from '../../common/codes.js';
-import { RowsStatement } from './rows-statement.js';
+import { endCauseCode } from '../../common/codes.ts';
+import { RowsStatement } from './rows-statement.ts';
 
 type RowsName =
   | 'addInstances'

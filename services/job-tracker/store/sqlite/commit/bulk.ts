@@ -1,17 +1,17 @@
-import type { Admit, Finish, Outcome, Placement, Start, Transition } from '../../transitions.js';
-import { outcomeCodes, stateCodes } from '../../common/codes.js';
-import { policyText } from '../../common/policy-text.js';
-import { factsOfAdmit, isForgottenJob } from './admit.js';
-import { recordEnd } from './ended-row.js';
-import type { Facts } from './facts-cache.js';
-import { holdKey } from './key-holds.js';
-import { KeyStarts, startNewInKey } from './key-starts.js';
-import { startInKey } from './key-turns.js';
-import { scheduleOf } from './live-schedules.js';
-import { stateAtStart } from './run-states.js';
-import { oweResult } from './run-transitions.js';
-import { dueIn, factsOf, indexInKey, noteKey, queueOf, type WriterState } from './writer-state.js';
-import { demandColumn } from '../../demand.js';
+import type { Admit, Finish, Outcome, Placement, Start, Transition } from '../../transitions.ts';
+import { outcomeCodes, stateCodes } from '../../common/codes.ts';
+import { policyText } from '../../common/policy-text.ts';
+import { factsOfAdmit, isForgottenJob } from './admit.ts';
+import { recordEnd } from './ended-row.ts';
+import type { Facts } from './facts-cache.ts';
+import { holdKey } from './key-holds.ts';
+import { KeyStarts, startNewInKey } from './key-starts.ts';
+import { startInKey } from './key-turns.ts';
+import { scheduleOf } from './live-schedules.ts';
+import { stateAtStart } from './run-states.ts';
+import { oweResult } from './run-transitions.ts';
+import { dueIn, factsOf, indexInKey, noteKey, queueOf, type WriterState } from './writer-state.ts';
+import { demandColumn } from '../../demand.ts';
 
 /*
  * Applies admits, starts or ends that follow each other with one statement per table, because a call into SQLite costs

@@ -1,11 +1,11 @@
-import type { Cancel, CancelOutcome } from '../../transitions.js';
-import { ignoredCode } from '../../common/codes.js';
-import { endCurrent, endNext, type QueuedEnd } from './end-queued.js';
-import { areTooMany, stopRuns } from './end-runs.js';
-import { storedId } from './known-ids.js';
-import { endSchedule, scheduleOf } from './live-schedules.js';
-import type { TaskRow } from './writer-sql.js';
-import { advanceTask, factsOf, type WriterState } from './writer-state.js';
+import type { Cancel, CancelOutcome } from '../../transitions.ts';
+import { ignoredCode } from '../../common/codes.ts';
+import { endCurrent, endNext, type QueuedEnd } from './end-queued.ts';
+import { areTooMany, stopRuns } from './end-runs.ts';
+import { storedId } from './known-ids.ts';
+import { endSchedule, scheduleOf } from './live-schedules.ts';
+import type { TaskRow } from './writer-sql.ts';
+import { advanceTask, factsOf, type WriterState } from './writer-state.ts';
 
 /** Ends waiting instances and marks running ones, for one instance or a whole task. */
 export function cancel(w: WriterState, t: Cancel): CancelOutcome {

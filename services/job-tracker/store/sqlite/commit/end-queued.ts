@@ -1,16 +1,16 @@
-import type { FinalState } from '../../instance-state.js';
-import type { EndCause } from '../../../../../shared/job/ends/end-cause.js';
-import type { EndedQueued } from '../../queue-rows.js';
-import type { QueuedPlacement } from '../../transitions.js';
-import { stateCodes } from '../../common/codes.js';
-import { endWaiting } from './ended-row.js';
-import type { Facts } from './facts-cache.js';
-import { holdKey } from './key-holds.js';
-import { storedId } from './known-ids.js';
-import { countsOf, leaveQueue } from './queued.js';
-import { oweResult } from './run-transitions.js';
-import { type Counts, type TaskRow } from './writer-sql.js';
-import { noCounts, type WriterState } from './writer-state.js';
+import type { FinalState } from '../../instance-state.ts';
+import type { EndCause } from '../../../../../shared/job/ends/end-cause.ts';
+import type { EndedQueued } from '../../queue-rows.ts';
+import type { QueuedPlacement } from '../../transitions.ts';
+import { stateCodes } from '../../common/codes.ts';
+import { endWaiting } from './ended-row.ts';
+import type { Facts } from './facts-cache.ts';
+import { holdKey } from './key-holds.ts';
+import { storedId } from './known-ids.ts';
+import { countsOf, leaveQueue } from './queued.ts';
+import { oweResult } from './run-transitions.ts';
+import { type Counts, type TaskRow } from './writer-sql.ts';
+import { noCounts, type WriterState } from './writer-state.ts';
 
 /** The end of a queued instance. Without a message, the message of a cancelled instance depends on its attempts. */
 export interface QueuedEnd {

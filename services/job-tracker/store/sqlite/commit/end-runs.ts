@@ -1,11 +1,11 @@
-import type { AlterOutcome, Bounded, EndRuns, EndRunsOutcome, LeftRuns } from '../../schedule-store.js';
-import { isManual } from '../../task-key.js';
-import { leftCodes } from '../../common/codes.js';
-import { endCurrent } from './end-queued.js';
-import { storedId } from './known-ids.js';
-import { runningOf, runsFrom, runsUpTo } from './live-schedules.js';
-import type { LiveRun } from './schedule-sql.js';
-import { factsOf, marksOf, type WriterState } from './writer-state.js';
+import type { AlterOutcome, Bounded, EndRuns, EndRunsOutcome, LeftRuns } from '../../schedule-store.ts';
+import { isManual } from '../../task-key.ts';
+import { leftCodes } from '../../common/codes.ts';
+import { endCurrent } from './end-queued.ts';
+import { storedId } from './known-ids.ts';
+import { runningOf, runsFrom, runsUpTo } from './live-schedules.ts';
+import type { LiveRun } from './schedule-sql.ts';
+import { factsOf, marksOf, type WriterState } from './writer-state.ts';
 
 /** The task whose runs must end, and the reason. */
 interface Stop extends Omit<LeftRuns, 'nodeGroup'> {

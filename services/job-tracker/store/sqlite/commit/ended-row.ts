@@ -1,8 +1,8 @@
-import { blockOf } from '../search/blocks.js';
-import type { EndCause } from '../../../../../shared/job/ends/end-cause.js';
-import { endCauseCode } from '../../common/codes.js';
-import type { Counts } from './writer-sql.js';
-import type { WriterState } from './writer-state.js';
+import { blockOf } from '../search/blocks.ts';
+import type { EndCause } from '../../../../../shared/job/ends/end-cause.ts';
+import { endCauseCode } from '../../common/codes.ts';
+import type { Counts } from './writer-sql.ts';
+import type { WriterState } from './writer-state.ts';
 
 /** The end of an instance that was not running. */
 interface WaitingEnd extends Counts {

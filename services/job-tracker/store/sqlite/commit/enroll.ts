@@ -1,11 +1,11 @@
-import { idToBytes } from '../../../../../shared/ids.js';
-import type { Enroll, EnrollOutcome } from '../../schedule-store.js';
-import { unguardedRunKeys } from '../../task-key.js';
-import { policyText } from '../../common/policy-text.js';
-import { answerAgain, answers, forget, ignore, isForgotten, keepIdOnly, storedId } from './known-ids.js';
-import { letGoOn, replacedSeriesOf, scheduleOf } from './live-schedules.js';
-import type { LiveSchedule } from './schedule-sql.js';
-import type { WriterState } from './writer-state.js';
+import { idToBytes } from '../../../../../shared/ids.ts';
+import type { Enroll, EnrollOutcome } from '../../schedule-store.ts';
+import { unguardedRunKeys } from '../../task-key.ts';
+import { policyText } from '../../common/policy-text.ts';
+import { answerAgain, answers, forget, ignore, isForgotten, keepIdOnly, storedId } from './known-ids.ts';
+import { letGoOn, replacedSeriesOf, scheduleOf } from './live-schedules.ts';
+import type { LiveSchedule } from './schedule-sql.ts';
+import type { WriterState } from './writer-state.ts';
 
 /** Accepts a schedule. A known id gets its first answer again, and a task has at most one live schedule. */
 export function enroll(w: WriterState, t: Enroll): EnrollOutcome {

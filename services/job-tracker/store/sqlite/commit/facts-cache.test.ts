@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type Facts, FactsCache } from './facts-cache.js';
+import { type Facts, FactsCache } from './facts-cache.ts';
 
 const facts = (taskId: string): Facts => ({ partition: 0, groupId: 1, taskId, priority: 1, dueAt: 1, clientId: 0 });
 

@@ -1,13 +1,13 @@
-import { type Fire, type FireOutcome, type FireRun, heldUntil, type PassedTime } from '../../schedule-store.js';
-import { stateCodes } from '../../common/codes.js';
-import { policyOf, policyText } from '../../common/policy-text.js';
-import { endWaiting } from './ended-row.js';
-import type { Facts } from './facts-cache.js';
-import { isForgotten } from './known-ids.js';
-import { endSchedule } from './live-schedules.js';
-import type { LiveSchedule } from './schedule-sql.js';
-import { enqueue, noCounts, type WriterState } from './writer-state.js';
-import { addState } from './run-states.js';
+import { type Fire, type FireOutcome, type FireRun, heldUntil, type PassedTime } from '../../schedule-store.ts';
+import { stateCodes } from '../../common/codes.ts';
+import { policyOf, policyText } from '../../common/policy-text.ts';
+import { endWaiting } from './ended-row.ts';
+import type { Facts } from './facts-cache.ts';
+import { isForgotten } from './known-ids.ts';
+import { endSchedule } from './live-schedules.ts';
+import type { LiveSchedule } from './schedule-sql.ts';
+import { enqueue, noCounts, type WriterState } from './writer-state.ts';
+import { addState } from './run-states.ts';
 
 type Made = FireOutcome['runs'][number];
 

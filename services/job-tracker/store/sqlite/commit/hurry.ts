@@ -1,9 +1,9 @@
-import { planHurry } from '../../common/key-turn.js';
-import { heldByKeyUntil, type Hurry, type HurryOutcome } from '../../key-store.js';
-import { heldUntil } from '../../schedule-store.js';
-import { rulesOfKey } from './key-turns.js';
-import { countsOf, leaveQueue } from './queued.js';
-import { freshFactsOf, marksOf, newlyReady, putInQueue, type WriterState } from './writer-state.js';
+import { planHurry } from '../../common/key-turn.ts';
+import { heldByKeyUntil, type Hurry, type HurryOutcome } from '../../key-store.ts';
+import { heldUntil } from '../../schedule-store.ts';
+import { rulesOfKey } from './key-turns.ts';
+import { countsOf, leaveQueue } from './queued.ts';
+import { freshFactsOf, marksOf, newlyReady, putInQueue, type WriterState } from './writer-state.ts';
 
 /** Moves a queued run to the front. */
 export function hurry(w: WriterState, t: Hurry): HurryOutcome {

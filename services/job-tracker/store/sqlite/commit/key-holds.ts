@@ -1,10 +1,10 @@
 /** Stores and removes holds of keys; see `KeyHold` in key-store.ts. */
-import { idToBytes } from '../../../../../shared/ids.js';
-import { type FreeKey, leavesHold } from '../../key-store.js';
-import { partsTask, storedFormOf, unguardedRunKeys } from '../../task-key.js';
-import type { Facts } from './facts-cache.js';
-import { storedId } from './known-ids.js';
-import { factsOf, noteKey, type WriterState } from './writer-state.js';
+import { idToBytes } from '../../../../../shared/ids.ts';
+import { type FreeKey, leavesHold } from '../../key-store.ts';
+import { partsTask, storedFormOf, unguardedRunKeys } from '../../task-key.ts';
+import type { Facts } from './facts-cache.ts';
+import { storedId } from './known-ids.ts';
+import { factsOf, noteKey, type WriterState } from './writer-state.ts';
 
 /** Stores the hold of a run that ends CANCELLED, if it leaves one. The caller notes its key. */
 export function holdKey(w: WriterState, seq: number, { limitKey: key }: Facts, attempts: number): void {

@@ -1,6 +1,6 @@
 import type { Database, Statement } from 'better-sqlite3';
-import { hasOwnLimits, type KeyLimitColumns, keyLimitColumns, keyPhases } from '../../common/key-limit-columns.js';
-import { maxTouchedRows, maxWokenKeys } from '../../key-store.js';
+import { hasOwnLimits, type KeyLimitColumns, keyLimitColumns, keyPhases } from '../../common/key-limit-columns.ts';
+import { maxTouchedRows, maxWokenKeys } from '../../key-store.ts';
 
 /** A key in its group. */
 export interface NotedKey {

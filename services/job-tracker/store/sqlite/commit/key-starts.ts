@@ -1,9 +1,9 @@
-import { keyPhases } from '../../common/key-limit-columns.js';
-import { placesForAdmits, rankInKey } from '../../common/key-turn.js';
-import type { Admit } from '../../transitions.js';
-import type { Facts } from './facts-cache.js';
-import { factsOfKey } from './key-turns.js';
-import type { WriterState } from './writer-state.js';
+import { keyPhases } from '../../common/key-limit-columns.ts';
+import { placesForAdmits, rankInKey } from '../../common/key-turn.ts';
+import type { Admit } from '../../transitions.ts';
+import type { Facts } from './facts-cache.ts';
+import { factsOfKey } from './key-turns.ts';
+import type { WriterState } from './writer-state.ts';
 
 /** Decides which admits may use the slot that they bring, by the rule of key-store.ts. One object judges admits that are stored together. */
 export class KeyStarts {

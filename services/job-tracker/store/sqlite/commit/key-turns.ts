@@ -1,4 +1,4 @@
-import { keyLimitsOf, keyPhases } from '../../common/key-limit-columns.js';
+import { keyLimitsOf, keyPhases } from '../../common/key-limit-columns.ts';
 import {
   afterStart,
   chooseMoves,
@@ -9,7 +9,7 @@ import {
   planTurn,
   rankInKey,
   stepKeyFacts,
-} from '../../common/key-turn.js';
+} from '../../common/key-turn.ts';
 import {
   allKeys,
   heldByKeyUntil,
@@ -20,14 +20,14 @@ import {
   mainKeyOf,
   type Rest,
   stepKeyOf,
-} from '../../key-store.js';
-import type { NewlyReady } from '../../queue-rows.js';
-import type { Promote, PromoteOutcome, Start } from '../../transitions.js';
-import type { Facts } from './facts-cache.js';
-import type { KeyedRun, KeyFactsRow, NotedKey, ReadyFactsRow, StoredKey } from './key-sql.js';
-import { storedId } from './known-ids.js';
-import { countsOf, leaveQueue } from './queued.js';
-import { factsOf, freshFactsOf, marksOf, newlyReady, noteKey, putInQueue, type WriterState } from './writer-state.js';
+} from '../../key-store.ts';
+import type { NewlyReady } from '../../queue-rows.ts';
+import type { Promote, PromoteOutcome, Start } from '../../transitions.ts';
+import type { Facts } from './facts-cache.ts';
+import type { KeyedRun, KeyFactsRow, NotedKey, ReadyFactsRow, StoredKey } from './key-sql.ts';
+import { storedId } from './known-ids.ts';
+import { countsOf, leaveQueue } from './queued.ts';
+import { factsOf, freshFactsOf, marksOf, newlyReady, noteKey, putInQueue, type WriterState } from './writer-state.ts';
 
 /** Returns the limits in force for a key with this row, and its rest. */
 export function rulesOfKey(

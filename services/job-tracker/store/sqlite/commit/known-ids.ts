@@ -1,10 +1,10 @@
-import { idFromBytes, idToBytes, timeOfId } from '../../../../../shared/ids.js';
-import { systemClock } from '../../../../../shared/time/clock.js';
-import { ignoredCode } from '../../common/codes.js';
-import { sameJob } from '../../common/same-job.js';
-import { firstAnswers } from '../../request-store.js';
-import { endWaiting } from './ended-row.js';
-import { noCounts, type WriterState } from './writer-state.js';
+import { idFromBytes, idToBytes, timeOfId } from '../../../../../shared/ids.ts';
+import { systemClock } from '../../../../../shared/time/clock.ts';
+import { ignoredCode } from '../../common/codes.ts';
+import { sameJob } from '../../common/same-job.ts';
+import { firstAnswers } from '../../request-store.ts';
+import { endWaiting } from './ended-row.ts';
+import { noCounts, type WriterState } from './writer-state.ts';
 
 /**
  * Minimum age of forgotten ids. Removal by size spares ids younger than a minute, so a later bound comes from a clock

@@ -1,11 +1,11 @@
-import { newSeries, type RanRecord, replacedSeries } from '../../ran-record.js';
-import { pastPeriodsMs } from '../../schedule-store.js';
-import { runKeyRanges } from '../../task-key.js';
-import { keepIdOnly } from './known-ids.js';
-import type { LiveRun, LiveSchedule } from './schedule-sql.js';
-import { freshFactsOf, type WriterState } from './writer-state.js';
-import { moveWaiting } from './queued.js';
-import type { Facts } from './facts-cache.js';
+import { newSeries, type RanRecord, replacedSeries } from '../../ran-record.ts';
+import { pastPeriodsMs } from '../../schedule-store.ts';
+import { runKeyRanges } from '../../task-key.ts';
+import { keepIdOnly } from './known-ids.ts';
+import type { LiveRun, LiveSchedule } from './schedule-sql.ts';
+import { freshFactsOf, type WriterState } from './writer-state.ts';
+import { moveWaiting } from './queued.ts';
+import type { Facts } from './facts-cache.ts';
 
 /** Number of runs above which those on workers are searched among all attempts. */
 const maxRunsByKey = 1_000;

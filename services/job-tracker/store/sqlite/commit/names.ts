@@ -1,5 +1,5 @@
 import type { Database } from 'better-sqlite3';
-import type { WorkerIdentity } from '../../queue-rows.js';
+import type { WorkerIdentity } from '../../queue-rows.ts';
 
 /** Interval at which `worker.used_at` is updated, so that a purge sees which workers are in use. */
 const touchMs = 86_400_000;

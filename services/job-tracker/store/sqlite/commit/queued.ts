@@ -1,8 +1,8 @@
-import { heldByKeyUntil } from '../../key-store.js';
-import type { QueuedPlacement } from '../../transitions.js';
-import type { Facts } from './facts-cache.js';
-import type { Counts } from './writer-sql.js';
-import { noCounts, noteKey, putInQueue, type WriterState } from './writer-state.js';
+import { heldByKeyUntil } from '../../key-store.ts';
+import type { QueuedPlacement } from '../../transitions.ts';
+import type { Facts } from './facts-cache.ts';
+import type { Counts } from './writer-sql.ts';
+import { noCounts, noteKey, putInQueue, type WriterState } from './writer-state.ts';
 
 /** Removes a current instance from its queue, unless it runs, and returns which queue it was. */
 export function leaveQueue(w: WriterState, seq: number, where: Facts): QueuedPlacement {

@@ -1,7 +1,7 @@
-import { journalPrefix } from '../../../../../shared/workflow/journal.js';
+import { journalPrefix } from '../../../../../shared/workflow/journal.ts';
 import type { Database, Statement } from 'better-sqlite3';
-import type { RunStateColumns } from '../../common/run-state-columns.js';
-import { stateCodes } from '../../common/codes.js';
+import type { RunStateColumns } from '../../common/run-state-columns.ts';
+import { stateCodes } from '../../common/codes.ts';
 
 /** The columns of a state that decide about the place of its run. Flags are 0 or 1. */
 export interface RunMarks {

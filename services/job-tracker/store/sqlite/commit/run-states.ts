@@ -1,11 +1,11 @@
-import { journalPrefix } from '../../../../../shared/workflow/journal.js';
-import type { PassMessages, PassMessagesOutcome, SendMessage } from '../../journal-store.js';
-import { addMessage, copyJournal, hasMessage, moveMessages, storeChange } from '../journals.js';
-import { runStateColumns, runStateOf, signalRefusal } from '../../common/run-state-columns.js';
-import type { MessageOutcome, RunState, Save, SaveOutcome, See, Signal, SignalOutcome } from '../../run-state-store.js';
-import { heldUntil } from '../../schedule-store.js';
-import { moveWaiting } from './queued.js';
-import { factsOf, freshFactsOf, type WriterState } from './writer-state.js';
+import { journalPrefix } from '../../../../../shared/workflow/journal.ts';
+import type { PassMessages, PassMessagesOutcome, SendMessage } from '../../journal-store.ts';
+import { addMessage, copyJournal, hasMessage, moveMessages, storeChange } from '../journals.ts';
+import { runStateColumns, runStateOf, signalRefusal } from '../../common/run-state-columns.ts';
+import type { MessageOutcome, RunState, Save, SaveOutcome, See, Signal, SignalOutcome } from '../../run-state-store.ts';
+import { heldUntil } from '../../schedule-store.ts';
+import { moveWaiting } from './queued.ts';
+import { factsOf, freshFactsOf, type WriterState } from './writer-state.ts';
 
 /** Stores the state with which a new run begins, if it has one. */
 export function addState(w: WriterState, seq: number, state: RunState | undefined): void {

@@ -1,5 +1,5 @@
-import { beginsBackoff } from '../../common/backoff.js';
-import { heldUntil } from '../../schedule-store.js';
+import { beginsBackoff } from '../../common/backoff.ts';
+import { heldUntil } from '../../schedule-store.ts';
 import type {
   Finish,
   FinishOutcome,
@@ -12,16 +12,16 @@ import type {
   ReassignOutcome,
   Start,
   StartOutcome,
-} from '../../transitions.js';
-import { isManual, isRunKey, storedTaskOf } from '../../task-key.js';
-import { endCauseCode, outcomeCodes, stateCodes } from '../../common/codes.js';
-import { policyOf, policyText } from '../../common/policy-text.js';
-import { recordEnd } from './ended-row.js';
-import type { Facts } from './facts-cache.js';
-import { holdKey, holdKeyForParts } from './key-holds.js';
-import { giveTurns, heldRun, startInKey } from './key-turns.js';
-import { runStateOf } from '../../common/run-state-columns.js';
-import { fallAsleep, stateAtStart } from './run-states.js';
+} from '../../transitions.ts';
+import { isManual, isRunKey, storedTaskOf } from '../../task-key.ts';
+import { endCauseCode, outcomeCodes, stateCodes } from '../../common/codes.ts';
+import { policyOf, policyText } from '../../common/policy-text.ts';
+import { recordEnd } from './ended-row.ts';
+import type { Facts } from './facts-cache.ts';
+import { holdKey, holdKeyForParts } from './key-holds.ts';
+import { giveTurns, heldRun, startInKey } from './key-turns.ts';
+import { runStateOf } from '../../common/run-state-columns.ts';
+import { fallAsleep, stateAtStart } from './run-states.ts';
 import {
   advanceTask,
   enqueue,
@@ -34,9 +34,9 @@ import {
   noteKey,
   putInQueue,
   type WriterState,
-} from './writer-state.js';
-import { moveWaiting } from './queued.js';
-import { parkedUntil } from '../../run-state-store.js';
+} from './writer-state.ts';
+import { moveWaiting } from './queued.ts';
+import { parkedUntil } from '../../run-state-store.ts';
 
 /** Step 3, dispatch: moves a ready row to the running ones. */
 export function start(w: WriterState, t: Start): StartOutcome {

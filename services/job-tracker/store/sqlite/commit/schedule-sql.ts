@@ -1,5 +1,5 @@
 import type { Database, Statement } from 'better-sqlite3';
-import { parkedUntil } from '../../run-state-store.js';
+import { parkedUntil } from '../../run-state-store.ts';
 
 /** Columns of a live schedule that transitions need. */
 export interface LiveSchedule {

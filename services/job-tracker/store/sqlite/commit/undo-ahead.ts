@@ -1,8 +1,8 @@
 import type { Database } from 'better-sqlite3';
-import { heldUntil } from '../../schedule-store.js';
-import { setBackTo } from '../../ran-record.js';
-import type { WriterState } from './writer-state.js';
-import { blockedRuns } from '../blocked-runs.js';
+import { heldUntil } from '../../schedule-store.ts';
+import { setBackTo } from '../../ran-record.ts';
+import type { WriterState } from './writer-state.ts';
+import { blockedRuns } from '../blocked-runs.ts';
 
 interface Retry {
   seq: number;

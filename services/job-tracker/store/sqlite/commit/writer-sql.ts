@@ -1,9 +1,9 @@
 import type { Database, Statement } from 'better-sqlite3';
-import { heldUntil } from '../../schedule-store.js';
-import { smallJobBytes } from '../../queue-rows.js';
-import { limitColumnNames } from '../../common/group-limit-columns.js';
-import { policyOf } from '../../common/policy-text.js';
-import { demandColumn } from '../../demand.js';
+import { heldUntil } from '../../schedule-store.ts';
+import { smallJobBytes } from '../../queue-rows.ts';
+import { limitColumnNames } from '../../common/group-limit-columns.ts';
+import { policyOf } from '../../common/policy-text.ts';
+import { demandColumn } from '../../demand.ts';
 
 /** Finds the ready row of an instance by its key: group, priority, due time, seq. */
 const readyKey = 'group_id = ? AND priority = ? AND due_at = ? AND seq = ?';

@@ -1,19 +1,19 @@
 import type { Database } from 'better-sqlite3';
-import type { NewlyReady } from '../../queue-rows.js';
-import { idFromBytes } from '../../../../../shared/ids.js';
-import type { BulkSql } from './bulk-sql.js';
-import type { Facts, FactsCache } from './facts-cache.js';
-import { keyPhases } from '../../common/key-limit-columns.js';
-import { heldByKeyUntil, type KeyLimits } from '../../key-store.js';
-import type { QueuedPlacement } from '../../transitions.js';
-import type { KeySql, NotedKey } from './key-sql.js';
-import type { LateEnds } from '../search/late-ends.js';
-import type { Names } from './names.js';
-import { policyOf } from '../../common/policy-text.js';
-import type { RunMarks, RunStateSql } from './run-state-sql.js';
-import type { ScheduleSql } from './schedule-sql.js';
-import type { Counts, WriterSql } from './writer-sql.js';
-import { rankInKey } from '../../common/key-turn.js';
+import type { NewlyReady } from '../../queue-rows.ts';
+import { idFromBytes } from '../../../../../shared/ids.ts';
+import type { BulkSql } from './bulk-sql.ts';
+import type { Facts, FactsCache } from './facts-cache.ts';
+import { keyPhases } from '../../common/key-limit-columns.ts';
+import { heldByKeyUntil, type KeyLimits } from '../../key-store.ts';
+import type { QueuedPlacement } from '../../transitions.ts';
+import type { KeySql, NotedKey } from './key-sql.ts';
+import type { LateEnds } from '../search/late-ends.ts';
+import type { Names } from './names.ts';
+import { policyOf } from '../../common/policy-text.ts';
+import type { RunMarks, RunStateSql } from './run-state-sql.ts';
+import type { ScheduleSql } from './schedule-sql.ts';
+import type { Counts, WriterSql } from './writer-sql.ts';
+import { rankInKey } from '../../common/key-turn.ts';
 
 /** A connection with its statements and caches, on which transitions work. */
 export interface WriterState {

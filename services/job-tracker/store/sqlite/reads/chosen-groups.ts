@@ -1,5 +1,5 @@
 import type { Database, Statement } from 'better-sqlite3';
-import { type GroupChoice, isChosen } from '../../group-choice.js';
+import { type GroupChoice, isChosen } from '../../group-choice.ts';
 
 /**
  * Whether a column with names has a group that the filter `@nodeGroup` selects, with its `patternsOf` as `@groups`. Names

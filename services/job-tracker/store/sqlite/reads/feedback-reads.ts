@@ -1,10 +1,10 @@
 import type { Database, Statement } from 'better-sqlite3';
-import { idFromBytes } from '../../../../../shared/ids.js';
-import { type GroupChoice, isChosen } from '../../group-choice.js';
-import type { FeedbackRow } from '../../log-and-feedback-rows.js';
-import { isRunKey, taskIdOf } from '../../task-key.js';
-import { finalStateOf, outcomeOf } from '../../common/codes.js';
-import { type QueuePlace, queueStart, seqAfter } from '../../../../../shared/grpc/pages.js';
+import { idFromBytes } from '../../../../../shared/ids.ts';
+import { type GroupChoice, isChosen } from '../../group-choice.ts';
+import type { FeedbackRow } from '../../log-and-feedback-rows.ts';
+import { isRunKey, taskIdOf } from '../../task-key.ts';
+import { finalStateOf, outcomeOf } from '../../common/codes.ts';
+import { type QueuePlace, queueStart, seqAfter } from '../../../../../shared/grpc/pages.ts';
 
 interface FeedbackData extends Omit<FeedbackRow, 'id' | 'state' | 'outcome' | 'dead'> {
   id: Buffer;

@@ -1,5 +1,5 @@
 import type { Database, Statement } from 'better-sqlite3';
-import { idFromBytes, idToBytes } from '../../../../../shared/ids.js';
+import { idFromBytes, idToBytes } from '../../../../../shared/ids.ts';
 import type {
   AttemptRow,
   IdPage,
@@ -10,14 +10,14 @@ import type {
   LivePage,
   PartCount,
   PartOutline,
-} from '../../status-store.js';
-import { stateCodes, stateOf } from '../../common/codes.js';
+} from '../../status-store.ts';
+import { stateCodes, stateOf } from '../../common/codes.ts';
 import {
   type AttemptColumns,
   toAttemptRow,
   type InstanceColumns,
   toInstanceRow,
-} from '../../common/instance-columns.js';
+} from '../../common/instance-columns.ts';
 import {
   countSearch,
   maxOutlineBytes,
@@ -25,11 +25,11 @@ import {
   type OutlineColumns,
   outlineSearch,
   toOutline,
-} from '../../common/part-outlines.js';
-import { isOpen, page, pageBytes, pageByTask, rowBytes } from '../../page.js';
-import { ChosenGroups } from './chosen-groups.js';
-import { answers } from '../commit/known-ids.js';
-import { isOfTask, maxEntries, RunSearch } from '../search/run-search.js';
+} from '../../common/part-outlines.ts';
+import { isOpen, page, pageBytes, pageByTask, rowBytes } from '../../page.ts';
+import { ChosenGroups } from './chosen-groups.ts';
+import { answers } from '../commit/known-ids.ts';
+import { isOfTask, maxEntries, RunSearch } from '../search/run-search.ts';
 
 /** Approximate maximum number of instances that one page of a list scans. */
 const maxScannedRows = 10_000;

@@ -1,8 +1,8 @@
 import type { Database, Statement } from 'better-sqlite3';
-import { idFromBytes } from '../../../../../shared/ids.js';
-import { hasOwnLimits, type KeyData, keyLimitColumns, keyPhases, keyRowOf } from '../../common/key-limit-columns.js';
-import type { KeyHold, KeyRow } from '../../key-store.js';
-import { holdsWithTasks } from '../commit/key-sql.js';
+import { idFromBytes } from '../../../../../shared/ids.ts';
+import { hasOwnLimits, type KeyData, keyLimitColumns, keyPhases, keyRowOf } from '../../common/key-limit-columns.ts';
+import type { KeyHold, KeyRow } from '../../key-store.ts';
+import { holdsWithTasks } from '../commit/key-sql.ts';
 
 type Page = [{ nodeGroup: string; after: string; limit: number }];
 

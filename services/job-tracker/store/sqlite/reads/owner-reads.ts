@@ -1,5 +1,5 @@
 import type { Statement } from 'better-sqlite3';
-import { idFromBytes } from '../../../../../shared/ids.js';
+import { idFromBytes } from '../../../../../shared/ids.ts';
 import {
   type ExecutingRow,
   type GroupCounts,
@@ -7,18 +7,18 @@ import {
   type ReadyKey,
   type ReadyRow,
   smallJobBytes,
-} from '../../queue-rows.js';
-import type { LoadedPartition } from '../../queue-store.js';
-import { compareReady, startOfOrder } from '../../ready-key.js';
-import { taskIdOf } from '../../task-key.js';
-import { keyLimitsOf } from '../../common/key-limit-columns.js';
-import { allKeys, heldByKeyUntil } from '../../key-store.js';
-import { policyOf } from '../../common/policy-text.js';
-import { demandSql } from '../../demand.js';
-import { OwnerScheduleReads } from './owner-schedule-reads.js';
-import type { WriterState } from '../commit/writer-state.js';
-import { type LimitColumns, limitColumns, limitsOf } from '../../common/group-limit-columns.js';
-import { blockedRuns } from '../blocked-runs.js';
+} from '../../queue-rows.ts';
+import type { LoadedPartition } from '../../queue-store.ts';
+import { compareReady, startOfOrder } from '../../ready-key.ts';
+import { taskIdOf } from '../../task-key.ts';
+import { keyLimitsOf } from '../../common/key-limit-columns.ts';
+import { allKeys, heldByKeyUntil } from '../../key-store.ts';
+import { policyOf } from '../../common/policy-text.ts';
+import { demandSql } from '../../demand.ts';
+import { OwnerScheduleReads } from './owner-schedule-reads.ts';
+import type { WriterState } from '../commit/writer-state.ts';
+import { type LimitColumns, limitColumns, limitsOf } from '../../common/group-limit-columns.ts';
+import { blockedRuns } from '../blocked-runs.ts';
 
 interface ReadyData {
   seq: number;

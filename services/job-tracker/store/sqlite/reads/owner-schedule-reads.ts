@@ -1,18 +1,18 @@
 import type { Statement } from 'better-sqlite3';
-import { idFromBytes } from '../../../../../shared/ids.js';
+import { idFromBytes } from '../../../../../shared/ids.ts';
 import {
   type GuardedRun,
   type LeftRuns,
   type LoadedSchedules,
   type ScheduleKey,
   type ScheduleRow,
-} from '../../schedule-store.js';
-import { runPhaseOf } from '../../common/run-phase.js';
-import { leftBy } from '../../common/codes.js';
-import { unguardedRunKeys } from '../../task-key.js';
-import { smallJobBytes } from '../../queue-rows.js';
-import { type ScheduleData, scheduleColumns, scheduleJoins, scheduleRow } from './schedule-rows.js';
-import type { WriterState } from '../commit/writer-state.js';
+} from '../../schedule-store.ts';
+import { runPhaseOf } from '../../common/run-phase.ts';
+import { leftBy } from '../../common/codes.ts';
+import { unguardedRunKeys } from '../../task-key.ts';
+import { smallJobBytes } from '../../queue-rows.ts';
+import { type ScheduleData, scheduleColumns, scheduleJoins, scheduleRow } from './schedule-rows.ts';
+import type { WriterState } from '../commit/writer-state.ts';
 
 interface GuardedData {
   seq: number;

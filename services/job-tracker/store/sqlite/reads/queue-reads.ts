@@ -1,11 +1,11 @@
 import type { Database, Statement } from 'better-sqlite3';
-import type { StoredLogRow } from '../../log-and-feedback-rows.js';
-import type { ReadyDemands, ReadyKey } from '../../queue-rows.js';
-import type { HeldEpoch, StoredOwner } from '../../queue-store.js';
-import { startOfOrder } from '../../ready-key.js';
-import { levelOf } from '../../common/codes.js';
-import { page } from '../../page.js';
-import { demandSql } from '../../demand.js';
+import type { StoredLogRow } from '../../log-and-feedback-rows.ts';
+import type { ReadyDemands, ReadyKey } from '../../queue-rows.ts';
+import type { HeldEpoch, StoredOwner } from '../../queue-store.ts';
+import { startOfOrder } from '../../ready-key.ts';
+import { levelOf } from '../../common/codes.ts';
+import { page } from '../../page.ts';
+import { demandSql } from '../../demand.ts';
 
 interface LogData extends Omit<StoredLogRow, 'level' | 'truncated' | 'id'> {
   level: number;

@@ -1,13 +1,13 @@
 import type { Database, Statement } from 'better-sqlite3';
-import { idFromBytes } from '../../../../../shared/ids.js';
-import type { GroupChoice } from '../../group-choice.js';
-import type { PastDefinition, ScheduleKey, ScheduleQueries, ScheduleRow } from '../../schedule-store.js';
-import { stateCodes } from '../../common/codes.js';
-import type { PastStep } from '../../common/search-past.js';
-import { ChosenGroups } from './chosen-groups.js';
-import { answers } from '../commit/known-ids.js';
-import { RunSearch } from '../search/run-search.js';
-import { type ScheduleData, scheduleColumns, scheduleJoins, scheduleRow } from './schedule-rows.js';
+import { idFromBytes } from '../../../../../shared/ids.ts';
+import type { GroupChoice } from '../../group-choice.ts';
+import type { PastDefinition, ScheduleKey, ScheduleQueries, ScheduleRow } from '../../schedule-store.ts';
+import { stateCodes } from '../../common/codes.ts';
+import type { PastStep } from '../../common/search-past.ts';
+import { ChosenGroups } from './chosen-groups.ts';
+import { answers } from '../commit/known-ids.ts';
+import { RunSearch } from '../search/run-search.ts';
+import { type ScheduleData, scheduleColumns, scheduleJoins, scheduleRow } from './schedule-rows.ts';
 
 export type ScheduleFilter = Parameters<ScheduleQueries['listSchedules']>[0];
 

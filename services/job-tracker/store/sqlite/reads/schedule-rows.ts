@@ -1,6 +1,6 @@
-import { idFromBytes } from '../../../../../shared/ids.js';
-import type { ScheduleRow } from '../../schedule-store.js';
-import { policyOf } from '../../common/policy-text.js';
+import { idFromBytes } from '../../../../../shared/ids.ts';
+import type { ScheduleRow } from '../../schedule-store.ts';
+import { policyOf } from '../../common/policy-text.ts';
 
 /** A schedule as the statements return it. */
 export interface ScheduleData extends Omit<

@@ -1,14 +1,14 @@
 /** Erasure of ended runs, and its reads. */
 import type { Database } from 'better-sqlite3';
-import { idFromBytes } from '../../../../../shared/ids.js';
-import { arrivalsPerPage, type ContentColumns, erasedColumns, erasedPerStep } from '../../common/erased-columns.js';
-import type { DuplicatePage } from '../../status-store.js';
-import type { BackgroundWork } from '../background-writes.js';
-import { answers } from '../commit/known-ids.js';
-import { usedBytes } from '../database.js';
-import { statement } from '../statement.js';
-import type { Writer } from '../threads/writer.js';
-import { owedOf } from './purge.js';
+import { idFromBytes } from '../../../../../shared/ids.ts';
+import { arrivalsPerPage, type ContentColumns, erasedColumns, erasedPerStep } from '../../common/erased-columns.ts';
+import type { DuplicatePage } from '../../status-store.ts';
+import type { BackgroundWork } from '../background-writes.ts';
+import { answers } from '../commit/known-ids.ts';
+import { usedBytes } from '../database.ts';
+import { statement } from '../statement.ts';
+import type { Writer } from '../threads/writer.ts';
+import { owedOf } from './purge.ts';
 
 /** Maximum size of a store that is rewritten at its close. The copy is in memory, and the close has ten seconds. */
 const maxRewrittenBytes = 128 * 1024 * 1024;

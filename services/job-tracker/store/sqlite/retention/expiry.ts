@@ -1,7 +1,7 @@
 import type { Database } from 'better-sqlite3';
-import { systemClock } from '../../../../../shared/time/clock.js';
-import type { Transition } from '../../transitions.js';
-import { type Cutoff, cutoffOf, lastOfNext, removeRange, stepArrivals } from './purge.js';
+import { systemClock } from '../../../../../shared/time/clock.ts';
+import type { Transition } from '../../transitions.ts';
+import { type Cutoff, cutoffOf, lastOfNext, removeRange, stepArrivals } from './purge.ts';
 
 /** Minimum number of new jobs with which a commit deletes old ones. For fewer, the statements cost more than they save. */
 const minAdmits = 100;

@@ -1,4 +1,4 @@
-import { keptUntilSql } from '../../common/kept-runs.js';
+import { keptUntilSql } from '../../common/kept-runs.ts';
 
 /** The id of the run that a task names: as the key of a part, or as the task of a step in another group. Else NULL. */
 const runIn = (task: string): string =>

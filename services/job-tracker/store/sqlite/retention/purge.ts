@@ -1,13 +1,13 @@
 import type { Database } from 'better-sqlite3';
-import { systemClock } from '../../../../../shared/time/clock.js';
-import { blockOf } from '../search/blocks.js';
-import { endAbove, isPart, keptEnd } from './kept-parts.js';
-import type { BackgroundWork } from '../background-writes.js';
-import { forgetBlocks } from '../search/index-blocks.js';
-import { purgeRequests } from '../requests.js';
-import { statement } from '../statement.js';
-import type { Writer } from '../threads/writer.js';
-import { longestKeepSql } from '../../common/kept-runs.js';
+import { systemClock } from '../../../../../shared/time/clock.ts';
+import { blockOf } from '../search/blocks.ts';
+import { endAbove, isPart, keptEnd } from './kept-parts.ts';
+import type { BackgroundWork } from '../background-writes.ts';
+import { forgetBlocks } from '../search/index-blocks.ts';
+import { purgeRequests } from '../requests.ts';
+import { statement } from '../statement.ts';
+import type { Writer } from '../threads/writer.ts';
+import { longestKeepSql } from '../../common/kept-runs.ts';
 
 /** Maximum number of arrivals that one transaction deletes. Small, because a commit may have to wait for it. */
 export const stepArrivals = 1_000;

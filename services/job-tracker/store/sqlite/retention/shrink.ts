@@ -1,11 +1,11 @@
 import type { Database } from 'better-sqlite3';
-import { systemClock } from '../../../../../shared/time/clock.js';
-import { endAbove, isPart, notEnded } from './kept-parts.js';
-import type { BackgroundWork } from '../background-writes.js';
-import { Arrivals, minOwed, type OutlivedRun, passRange, removeArrivals, removeRuns, stepArrivals } from './purge.js';
-import { usedBytes } from '../database.js';
-import { statement } from '../statement.js';
-import type { Writer } from '../threads/writer.js';
+import { systemClock } from '../../../../../shared/time/clock.ts';
+import { endAbove, isPart, notEnded } from './kept-parts.ts';
+import type { BackgroundWork } from '../background-writes.ts';
+import { Arrivals, minOwed, type OutlivedRun, passRange, removeArrivals, removeRuns, stepArrivals } from './purge.ts';
+import { usedBytes } from '../database.ts';
+import { statement } from '../statement.ts';
+import type { Writer } from '../threads/writer.ts';
 
 /** Number of outlived runs that one step checks one by one. */
 const stepRuns = 100;

@@ -10,7 +10,7 @@
  *
  * This index is tuned for speed: add no filter or column without a measurement (`npm run bench -- growth`).
  */
-import { storedTaskOf } from '../../task-key.js';
+import { storedTaskOf } from '../../task-key.ts';
 
 /** Number of arrivals in a block. */
 export const blockArrivals = 4_096;

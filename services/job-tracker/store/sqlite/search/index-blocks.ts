@@ -1,12 +1,12 @@
 import type { Database } from 'better-sqlite3';
-import { systemClock } from '../../../../../shared/time/clock.js';
-import { answers } from '../commit/known-ids.js';
-import { blockArrivals, blockOf, chapterBlocks, packPlaces, packTasks, taskMark, taskParts } from './blocks.js';
-import type { BackgroundWork } from '../background-writes.js';
-import { forgetChapter, isAnyLeft, indexChapter } from './index-chapters.js';
-import { statement } from '../statement.js';
-import type { Writer } from '../threads/writer.js';
-import type { WriterState } from '../commit/writer-state.js';
+import { systemClock } from '../../../../../shared/time/clock.ts';
+import { answers } from '../commit/known-ids.ts';
+import { blockArrivals, blockOf, chapterBlocks, packPlaces, packTasks, taskMark, taskParts } from './blocks.ts';
+import type { BackgroundWork } from '../background-writes.ts';
+import { forgetChapter, isAnyLeft, indexChapter } from './index-chapters.ts';
+import { statement } from '../statement.ts';
+import type { Writer } from '../threads/writer.ts';
+import type { WriterState } from '../commit/writer-state.ts';
 
 /** Maximum number of distinct types in the index entries of a block. */
 const maxKinds = 256;

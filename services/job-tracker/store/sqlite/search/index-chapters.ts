@@ -7,10 +7,10 @@ import {
   taskParts,
   toChapter,
   unpackTasks,
-} from './blocks.js';
-import type { BackgroundWork } from '../background-writes.js';
-import { statement } from '../statement.js';
-import type { Writer } from '../threads/writer.js';
+} from './blocks.ts';
+import type { BackgroundWork } from '../background-writes.ts';
+import { statement } from '../statement.ts';
+import type { Writer } from '../threads/writer.ts';
 
 /**
  * Number of blocks that one step reads, and of parts that one transaction writes. Small, because a commit may have to

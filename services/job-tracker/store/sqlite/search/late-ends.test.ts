@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { LateEnds } from './late-ends.js';
+import { LateEnds } from './late-ends.ts';
 
 it('returns the blocks with many later ends, however many other blocks there are', () => {
   const late = new LateEnds();

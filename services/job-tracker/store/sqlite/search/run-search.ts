@@ -1,7 +1,7 @@
 import type { Database, Statement } from 'better-sqlite3';
-import type { InstanceFilter } from '../../status-store.js';
-import { stateCodes } from '../../common/codes.js';
-import { ChosenGroups } from '../reads/chosen-groups.js';
+import type { InstanceFilter } from '../../status-store.ts';
+import { stateCodes } from '../../common/codes.ts';
+import { ChosenGroups } from '../reads/chosen-groups.ts';
 import {
   blockArrivals,
   blockOf,
@@ -11,8 +11,8 @@ import {
   findTask,
   taskMark,
   unpackPlaces,
-} from './blocks.js';
-import { blockedRuns } from '../blocked-runs.js';
+} from './blocks.ts';
+import { blockedRuns } from '../blocked-runs.ts';
 
 /**
  * Matches the task itself and the runs of its schedule. See task-key.ts. Needs a row `i` of `instance` and the value

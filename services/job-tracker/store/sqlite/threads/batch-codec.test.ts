@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { CommitBatch } from '../../queue-store.js';
-import type { Outcome, Transition } from '../../transitions.js';
-import { packBatch, unpackBatch } from './batch-codec.js';
-import { packOutcomes, unpackOutcomes } from './outcome-codec.js';
+import type { CommitBatch } from '../../queue-store.ts';
+import type { Outcome, Transition } from '../../transitions.ts';
+import { packBatch, unpackBatch } from './batch-codec.ts';
+import { packOutcomes, unpackOutcomes } from './outcome-codec.ts';
 
 const text = fc.oneof(fc.constantFrom('', 'group', 'task'), fc.string({ unit: 'binary' }));
 const time = fc.integer({ min: 0, max: 2 ** 45 });

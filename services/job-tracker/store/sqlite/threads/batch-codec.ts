@@ -1,9 +1,9 @@
-import type { GroupLimits } from '../../group-limits.js';
-import { endCauseOf } from '../../../../../shared/job/ends/end-cause.js';
-import type { WorkerIdentity } from '../../queue-rows.js';
-import type { CommitBatch, HeldEpoch } from '../../queue-store.js';
-import type { Bounded } from '../../schedule-store.js';
-import type { NextAttempt, Transition } from '../../transitions.js';
+import type { GroupLimits } from '../../group-limits.ts';
+import { endCauseOf } from '../../../../../shared/job/ends/end-cause.ts';
+import type { WorkerIdentity } from '../../queue-rows.ts';
+import type { CommitBatch, HeldEpoch } from '../../queue-store.ts';
+import type { Bounded } from '../../schedule-store.ts';
+import type { NextAttempt, Transition } from '../../transitions.ts';
 import {
   endCauseCode,
   finalStateOf,
@@ -12,13 +12,13 @@ import {
   outcomeOf,
   outlivesScheduleCode,
   stateCodes,
-} from '../../common/codes.js';
-import { JobPacker } from './packed-jobs.js';
-import { policyOf, policyText } from '../../common/policy-text.js';
-import { packSchedule, unpackSchedule } from './schedule-codec.js';
-import type { RequestKey } from '../../request-store.js';
-import type { RunState } from '../../run-state-store.js';
-import { limitNames } from '../../common/group-limit-columns.js';
+} from '../../common/codes.ts';
+import { JobPacker } from './packed-jobs.ts';
+import { policyOf, policyText } from '../../common/policy-text.ts';
+import { packSchedule, unpackSchedule } from './schedule-codec.ts';
+import type { RequestKey } from '../../request-store.ts';
+import type { RunState } from '../../run-state-store.ts';
+import { limitNames } from '../../common/group-limit-columns.ts';
 
 /**
  * A batch on its way to the writer's thread: a column of numbers, a column of strings, and all jobs in one transferred

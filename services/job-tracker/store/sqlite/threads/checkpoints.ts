@@ -1,9 +1,9 @@
 import type { Worker } from 'node:worker_threads';
 import type { Database } from 'better-sqlite3';
-import { recogniseFullDisk } from '../../../../../shared/disk/why-full.js';
-import { startThread } from '../../../../../shared/start-thread.js';
-import { systemClock } from '../../../../../shared/time/clock.js';
-import { kindOf } from '../sqlite-errors.js';
+import { recogniseFullDisk } from '../../../../../shared/disk/why-full.ts';
+import { startThread } from '../../../../../shared/start-thread.ts';
+import { systemClock } from '../../../../../shared/time/clock.ts';
+import { kindOf } from '../sqlite-errors.ts';
 
 /** Number of pages in the log (4 KiB each) at which an idle writer moves them into the file. */
 const idlePages = 250;

@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events';
-import type { Clock } from '../../../../../shared/time/clock.js';
-import { loadRole } from './load-role.js';
-import type { CallMessage, StartThread, ThreadPort } from './store-thread.js';
+import type { Clock } from '../../../../../shared/time/clock.ts';
+import { loadRole } from './load-role.ts';
+import type { CallMessage, StartThread, ThreadPort } from './store-thread.ts';
 
 /**
  * Returns a source of store threads that are none: they work on this thread, one message per turn of the event loop.

@@ -1,6 +1,6 @@
-import type { NewlyReady } from '../../queue-rows.js';
-import type { Outcome, Placement } from '../../transitions.js';
-import { JobPacker, jobsOf } from './packed-jobs.js';
+import type { NewlyReady } from '../../queue-rows.ts';
+import type { Outcome, Placement } from '../../transitions.ts';
+import { JobPacker, jobsOf } from './packed-jobs.ts';
 
 /**
  * Outcomes on their way back from the writer's thread: the common ones as numbers, the others as objects, and all jobs

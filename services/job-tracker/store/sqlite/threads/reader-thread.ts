@@ -1,22 +1,22 @@
 import type { Database } from 'better-sqlite3';
-import { countMessages, listChunks, listMessages } from '../journals.js';
-import { bindAll, methodsOf } from '../../common/facets.js';
-import { listAudit, listRevocations } from '../audit.js';
-import { catalogReads } from '../catalog.js';
-import { openForReading, usedBytes } from '../database.js';
-import { countBackoffs } from '../failures.js';
-import { findPastPeriods, listPastPeriods } from '../past-periods.js';
-import { FeedbackReads } from '../reads/feedback-reads.js';
-import { InstanceReads } from '../reads/instance-reads.js';
-import { KeyReads } from '../reads/key-reads.js';
-import { ScheduleReads } from '../reads/schedule-reads.js';
-import { QueueReads } from '../reads/queue-reads.js';
-import { findLiveTasks } from '../reads/live-tasks.js';
-import { findRequests } from '../requests.js';
-import { answer, servedBy } from './serve-calls.js';
-import { listReleases, readCounts } from '../statistics.js';
-import type { ThreadPort } from './store-thread.js';
-import { findOwed, listDuplicates } from '../retention/erase.js';
+import { countMessages, listChunks, listMessages } from '../journals.ts';
+import { bindAll, methodsOf } from '../../common/facets.ts';
+import { listAudit, listRevocations } from '../audit.ts';
+import { catalogReads } from '../catalog.ts';
+import { openForReading, usedBytes } from '../database.ts';
+import { countBackoffs } from '../failures.ts';
+import { findPastPeriods, listPastPeriods } from '../past-periods.ts';
+import { FeedbackReads } from '../reads/feedback-reads.ts';
+import { InstanceReads } from '../reads/instance-reads.ts';
+import { KeyReads } from '../reads/key-reads.ts';
+import { ScheduleReads } from '../reads/schedule-reads.ts';
+import { QueueReads } from '../reads/queue-reads.ts';
+import { findLiveTasks } from '../reads/live-tasks.ts';
+import { findRequests } from '../requests.ts';
+import { answer, servedBy } from './serve-calls.ts';
+import { listReleases, readCounts } from '../statistics.ts';
+import type { ThreadPort } from './store-thread.ts';
+import { findOwed, listDuplicates } from '../retention/erase.ts';
 
 const callsOf = (db: Database) => ({
   ...methodsOf(new InstanceReads(db)),

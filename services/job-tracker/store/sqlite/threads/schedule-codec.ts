@@ -1,8 +1,8 @@
-import type { Alter, EndRuns, Enroll, Fire, FireRun, PassedTime, Release } from '../../schedule-store.js';
-import type { Transition } from '../../transitions.js';
-import { finalStateOf, stateCodes } from '../../common/codes.js';
-import { policyOf, policyText } from '../../common/policy-text.js';
-import type { BatchPacker, BatchReader } from './batch-codec.js';
+import type { Alter, EndRuns, Enroll, Fire, FireRun, PassedTime, Release } from '../../schedule-store.ts';
+import type { Transition } from '../../transitions.ts';
+import { finalStateOf, stateCodes } from '../../common/codes.ts';
+import { policyOf, policyText } from '../../common/policy-text.ts';
+import type { BatchPacker, BatchReader } from './batch-codec.ts';
 
 /** Transitions of schedules on their way to the writer's thread. */
 type OfSchedule = Enroll | Fire | Alter | EndRuns | Release;

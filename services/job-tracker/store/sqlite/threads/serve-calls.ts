@@ -1,6 +1,6 @@
-import { messageOf } from '../../../../../shared/errors/lts-error.js';
-import { StoreFailure } from '../store-failure.js';
-import type { CallMessage, ThreadMessage, ThreadPort } from './store-thread.js';
+import { messageOf } from '../../../../../shared/errors/lts-error.ts';
+import { StoreFailure } from '../store-failure.ts';
+import type { CallMessage, ThreadMessage, ThreadPort } from './store-thread.ts';
 
 /** Answers a call with the result of the work, or with its failure. */
 export function answer(

@@ -1,8 +1,8 @@
 import type { EventEmitter } from 'node:events';
-import { LtsError, messageOf } from '../../../../../shared/errors/lts-error.js';
-import { startThread } from '../../../../../shared/start-thread.js';
-import type { Clock, Timer } from '../../../../../shared/time/clock.js';
-import type { FailureMessage } from '../store-failure.js';
+import { LtsError, messageOf } from '../../../../../shared/errors/lts-error.ts';
+import { startThread } from '../../../../../shared/start-thread.ts';
+import type { Clock, Timer } from '../../../../../shared/time/clock.ts';
+import type { FailureMessage } from '../store-failure.ts';
 
 /** A call into a store thread. */
 export interface CallMessage {

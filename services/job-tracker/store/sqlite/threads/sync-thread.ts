@@ -2,7 +2,7 @@
 // of a tracker on the same disk.
 import { closeSync, fdatasyncSync, openSync } from 'node:fs';
 import { workerData } from 'node:worker_threads';
-import { systemClock } from '../../../../../shared/time/clock.js';
+import { systemClock } from '../../../../../shared/time/clock.ts';
 
 /** Pause between two syncs. */
 const pauseMs = 30;

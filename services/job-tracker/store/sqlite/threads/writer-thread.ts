@@ -1,9 +1,9 @@
-import { type Clock, systemClock, type Timer } from '../../../../../shared/time/clock.js';
-import { transferList } from '../../../../../shared/transfer.js';
-import { bindAll, methodsOf } from '../../common/facets.js';
-import { type PackedBatch, unpackBatch } from './batch-codec.js';
-import { packOutcomes } from './outcome-codec.js';
-import { appendAudit, forgetAudit, revoke } from '../audit.js';
+import { type Clock, systemClock, type Timer } from '../../../../../shared/time/clock.ts';
+import { transferList } from '../../../../../shared/transfer.ts';
+import { bindAll, methodsOf } from '../../common/facets.ts';
+import { type PackedBatch, unpackBatch } from './batch-codec.ts';
+import { packOutcomes } from './outcome-codec.ts';
+import { appendAudit, forgetAudit, revoke } from '../audit.ts';
 import {
   appendLogs,
   type BackgroundWork,
@@ -11,21 +11,21 @@ import {
   resendFeedback,
   settleFeedback,
   inTransactions,
-} from '../background-writes.js';
-import { indexBlocks } from '../search/index-blocks.js';
-import { purge } from '../retention/purge.js';
-import { answer, servedBy } from './serve-calls.js';
-import { Shrinking } from '../retention/shrink.js';
-import { forgetCounts, saveRelease, writeCounts } from '../statistics.js';
-import { catalogWrites } from '../catalog.js';
-import { changePastPeriods } from '../past-periods.js';
-import { raiseEpochs } from '../restore.js';
-import { userCalls } from '../users.js';
-import type { CallMessage, ThreadPort } from './store-thread.js';
-import { type PackedRows, packRows } from './packed-jobs.js';
-import { Writer, type WriterOptions } from './writer.js';
-import { dismiss } from '../failures.js';
-import { erase } from '../retention/erase.js';
+} from '../background-writes.ts';
+import { indexBlocks } from '../search/index-blocks.ts';
+import { purge } from '../retention/purge.ts';
+import { answer, servedBy } from './serve-calls.ts';
+import { Shrinking } from '../retention/shrink.ts';
+import { forgetCounts, saveRelease, writeCounts } from '../statistics.ts';
+import { catalogWrites } from '../catalog.ts';
+import { changePastPeriods } from '../past-periods.ts';
+import { raiseEpochs } from '../restore.ts';
+import { userCalls } from '../users.ts';
+import type { CallMessage, ThreadPort } from './store-thread.ts';
+import { type PackedRows, packRows } from './packed-jobs.ts';
+import { Writer, type WriterOptions } from './writer.ts';
+import { dismiss } from '../failures.ts';
+import { erase } from '../retention/erase.ts';
 
 /** Time without a call that counts as idle. */
 const idleMs = 50;

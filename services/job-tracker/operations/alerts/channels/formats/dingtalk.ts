@@ -1,10 +1,10 @@
 /** DingTalk's custom robots. */
 import { createHmac } from 'node:crypto';
-import type { Notice } from '../notice.js';
-import { fitNotice, hasAtMost } from './fit-notice.js';
-import { fieldsOf, type HttpFormat, rateLimited, type Refusal, refusalOfCode } from './format.js';
-import { markdownOf } from './markdown.js';
-import { withoutMarkdown } from './texts.js';
+import type { Notice } from '../notice.ts';
+import { fitNotice, hasAtMost } from './fit-notice.ts';
+import { fieldsOf, type HttpFormat, rateLimited, type Refusal, refusalOfCode } from './format.ts';
+import { markdownOf } from './markdown.ts';
+import { withoutMarkdown } from './texts.ts';
 
 const maxBodyBytes = 20_000;
 

@@ -1,9 +1,9 @@
 /** The custom bots of Feishu and Lark. Texts of jobs stand only in plain_text. */
 import { createHmac } from 'node:crypto';
-import type { Notice } from '../notice.js';
-import { fitNotice, hasAtMost } from './fit-notice.js';
-import { fieldsOf, type HttpFormat, rateLimited, type Refusal, refusalOfCode } from './format.js';
-import { factLines, markOf, senderOf, withoutMentions, wordsOf } from './texts.js';
+import type { Notice } from '../notice.ts';
+import { fitNotice, hasAtMost } from './fit-notice.ts';
+import { fieldsOf, type HttpFormat, rateLimited, type Refusal, refusalOfCode } from './format.ts';
+import { factLines, markOf, senderOf, withoutMentions, wordsOf } from './texts.ts';
 
 const maxBodyBytes = 20_000;
 

@@ -1,6 +1,6 @@
-import { capText } from '../../../../../../shared/text/cap-text.js';
-import type { Notice, NoticeItem } from '../notice.js';
-import { oneLine } from './texts.js';
+import { capText } from '../../../../../../shared/text/cap-text.ts';
+import type { Notice, NoticeItem } from '../notice.ts';
+import { oneLine } from './texts.ts';
 
 /** Maximum number of items in a chat message. Slack takes 50 blocks, and an item needs two. */
 const maxItems = 20;

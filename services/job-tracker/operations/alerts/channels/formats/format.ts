@@ -1,5 +1,5 @@
-import type { TemplateValues } from '../../../../../../shared/catalog/body-template.js';
-import type { Notice } from '../notice.js';
+import type { TemplateValues } from '../../../../../../shared/catalog/body-template.ts';
+import type { Notice } from '../notice.ts';
 
 /** A channel with its secrets filled in. */
 export interface Receiver {

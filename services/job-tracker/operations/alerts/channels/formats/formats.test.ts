@@ -1,13 +1,13 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { sampleItem, sampleNotice } from '../../../../../../test/kit/channels/sample-notice.js';
-import type { Notice } from '../notice.js';
-import { dingtalk } from './dingtalk.js';
-import { feishu } from './feishu.js';
-import type { HttpFormat } from './format.js';
-import { slack } from './slack.js';
-import { webhook } from './webhook.js';
-import { wecom } from './wecom.js';
+import { sampleItem, sampleNotice } from '../../../../../../test/kit/channels/sample-notice.ts';
+import type { Notice } from '../notice.ts';
+import { dingtalk } from './dingtalk.ts';
+import { feishu } from './feishu.ts';
+import type { HttpFormat } from './format.ts';
+import { slack } from './slack.ts';
+import { webhook } from './webhook.ts';
+import { wecom } from './wecom.ts';
 
 const bodyOf = (format: HttpFormat, notice: Notice, language = ''): string =>
   format.request({ url: new URL('https://hook.example'), signWith: '', language }, notice, 0).body ?? '';

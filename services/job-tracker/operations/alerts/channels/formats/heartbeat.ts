@@ -1,4 +1,4 @@
-import { fieldsOf, type HttpFormat, rateLimited } from './format.js';
+import { fieldsOf, type HttpFormat, rateLimited } from './format.ts';
 
 /** A GET without a body, which Healthchecks and every release of Uptime Kuma accept. */
 export const heartbeat: HttpFormat = {

@@ -1,8 +1,8 @@
 import { domainToASCII } from 'node:url';
-import type { Channel__Output } from '../../../../../../shared/grpc/generated/lts/v1/Channel.js';
-import { capText } from '../../../../../../shared/text/cap-text.js';
-import type { Notice } from '../notice.js';
-import { factLines, markOf, oneLine, senderOf, wordsOf } from './texts.js';
+import type { Channel__Output } from '../../../../../../shared/grpc/generated/lts/v1/Channel.ts';
+import { capText } from '../../../../../../shared/text/cap-text.ts';
+import type { Notice } from '../notice.ts';
+import { factLines, markOf, oneLine, senderOf, wordsOf } from './texts.ts';
 
 const maxSubjectBytes = 250;
 

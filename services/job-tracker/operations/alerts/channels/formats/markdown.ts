@@ -1,5 +1,5 @@
-import type { Notice } from '../notice.js';
-import { factLines, linkTarget, markOf, senderOf, withoutMarkdown, wordsOf } from './texts.js';
+import type { Notice } from '../notice.ts';
+import { factLines, linkTarget, markOf, senderOf, withoutMarkdown, wordsOf } from './texts.ts';
 
 /**
  * Renders a notice in the Markdown that DingTalk and WeCom share. No text of a job begins a line.

@@ -1,8 +1,8 @@
 /** Slack's incoming webhooks. Texts of jobs stand only in plain_text, in which Slack looks for no markup or links. */
-import type { Notice } from '../notice.js';
-import { fitNotice, hasAtMost } from './fit-notice.js';
-import { type HttpFormat, unexpectedAnswer } from './format.js';
-import { factLines, linkTarget, markOf, senderOf, withoutMarkdown, wordsOf } from './texts.js';
+import type { Notice } from '../notice.ts';
+import { fitNotice, hasAtMost } from './fit-notice.ts';
+import { type HttpFormat, unexpectedAnswer } from './format.ts';
+import { factLines, linkTarget, markOf, senderOf, withoutMarkdown, wordsOf } from './texts.ts';
 
 const maxBlockCharacters = 3_000;
 /** Slack names no limit for all blocks together, but refuses messages of about 13,000 characters. */

@@ -1,6 +1,6 @@
 /** Texts that several formats need. */
-import type { Language } from '../../../../../../shared/problems/problem-texts.js';
-import type { Notice, NoticeItem } from '../notice.js';
+import type { Language } from '../../../../../../shared/problems/problem-texts.ts';
+import type { Notice, NoticeItem } from '../notice.ts';
 
 interface Words {
   details: string;

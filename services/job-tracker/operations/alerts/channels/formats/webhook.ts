@@ -1,10 +1,10 @@
 /** The body of Alertmanager's webhooks, version 4, so that its receivers work. */
 import { createHash, createHmac } from 'node:crypto';
-import type { TemplateValues } from '../../../../../../shared/catalog/body-template.js';
-import type { Notice, NoticeItem } from '../notice.js';
-import { fitNotice, hasAtMost } from './fit-notice.js';
-import { fieldsOf, type HttpFormat } from './format.js';
-import { factLines, wordsOf } from './texts.js';
+import type { TemplateValues } from '../../../../../../shared/catalog/body-template.ts';
+import type { Notice, NoticeItem } from '../notice.ts';
+import { fitNotice, hasAtMost } from './fit-notice.ts';
+import { fieldsOf, type HttpFormat } from './format.ts';
+import { factLines, wordsOf } from './texts.ts';
 
 type Pairs = Readonly<Record<string, string>>;
 

@@ -1,7 +1,7 @@
 /** WeCom's group robots. */
-import { fitNotice, hasAtMost } from './fit-notice.js';
-import { fieldsOf, type HttpFormat, rateLimited, type Refusal, refusalOfCode } from './format.js';
-import { markdownOf } from './markdown.js';
+import { fitNotice, hasAtMost } from './fit-notice.ts';
+import { fieldsOf, type HttpFormat, rateLimited, type Refusal, refusalOfCode } from './format.ts';
+import { markdownOf } from './markdown.ts';
 
 const maxContentBytes = 4_096;
 
