@@ -30,7 +30,7 @@ const pathsOf = {
     /test\/(simulation|ledger)\//,
     /features\/(periods|reruns)\/.*\.system\./,
     /features\/alerts\/standstill/,
-    /features\/(?!metrics\/).*\.built\./,
+    /features\/schedules\/.*\.system\./,
   ],
   postgres: [/test\/(conformance|upgrade)\//],
   languages: [

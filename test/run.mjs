@@ -3,7 +3,7 @@
 // Without --all, a project or a file, it runs the short level of kit/test-levels.ts.
 // With --with-long, the long tests among the chosen files run too.
 import { spawnSync } from 'node:child_process';
-import { chmodSync, mkdtempSync, readdirSync, rmSync, statfsSync } from 'node:fs';
+import { chmodSync, mkdtempSync, rmSync, statfsSync } from 'node:fs';
 import { freemem } from 'node:os';
 import { dirname, isAbsolute, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -44,7 +44,7 @@ const withSlashes = (path) => path.replaceAll(sep, '/');
 function asFilter(arg) {
   if (arg.startsWith('-') || !/\.(ts|js|mjs)$/.test(arg)) return arg;
   const path = withSlashes(isAbsolute(arg) ? relative(root, arg) : arg).replace(/^\.\//, '');
-  return path.replace(/(\.built)?(\.test)?\.\w+$/, '.');
+  return path.replace(/(\.test)?\.\w+$/, '.');
 }
 
 const [first, ...others] = process.argv.slice(2);
@@ -67,14 +67,6 @@ if (withLong && filters.length === 0) {
 
 const isShort = !unit && !hasProject && filters.length === 0 && !process.argv.includes('--all');
 
-/** Whether one of the chosen unit tests starts threads or processes, which need the compiled output. */
-function needsBuild() {
-  const built = ['services', 'shared', 'test']
-    .flatMap((folder) => readdirSync(join(root, folder), { recursive: true }).map((name) => join(folder, name)))
-    .filter((path) => path.endsWith('.built.test.ts'));
-  return filters.length === 0 || built.some((path) => filters.some((filter) => withSlashes(path).includes(filter)));
-}
-
 /** Returns the parts of the paths of the files that the configuration may leave out. Long tests are never left out. */
 function chosenPaths() {
   if (isLong) return [];
@@ -92,11 +84,11 @@ async function chooseShort() {
   return short.map(filterOf);
 }
 
-run('deploy/ensure-built.mjs', unit && !needsBuild() ? ['types'] : []);
+run('deploy/ensure-built.mjs', unit ? ['types'] : []);
 const shortFilters = isShort ? await chooseShort() : [];
 if (isShort) args.unshift(...shortFilters);
 else if (!unit) run('deploy/install-test-parts.mjs', withLong ? ['long tests'] : []);
-const usual = unit ? ['--project', 'unit', '--project', 'built'] : ['--project', '!long'];
+const usual = unit ? ['--project', 'unit'] : ['--project', '!long'];
 const projects = hasProject || withLong ? [] : usual;
 const folder = shortFolder ?? (unit ? undefined : memoryFolder());
 run('node_modules/vitest/vitest.mjs', ['run', '--config', 'test/vitest.config.mjs', ...projects, ...args], {

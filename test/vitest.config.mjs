@@ -80,12 +80,11 @@ export default defineConfig({
     maxWorkers: 2 * availableParallelism(),
     passWithNoTests: leftOut.length > 0,
     projects: [
-      // From the source. All others run as compiled, since worker threads do not find a .ts file by its .js name.
+      // From the source. All others run as compiled, since each of their many processes would strip the types again.
       suite('unit', filesOf(root, ['unit']), {
         root,
         setupFiles: ['test/kit/declare-parts.ts', 'test/kit/seed-properties.ts'],
       }),
-      suite('built', compiled(filesOf(root, ['built']))),
       suite('system', compiled(filesOf(root, ['main', 'system']))),
       // Only with `npm run test:long`, `--project long` or `--with-long`.
       suite('long', compiled(longFiles(root)), {

@@ -8,7 +8,6 @@ const [short, long] = [shortFiles(packageRoot), longFiles(packageRoot)];
 it.each([
   ['services/cli/main.test.ts', 'unit'],
   ['test/features/keys/long.test.ts', 'unit'],
-  ['shared/a.built.test.ts', 'built'],
   ['test/features/keys/a.main.test.ts', 'main'],
   ['test/features/keys/a.system.test.ts', 'system'],
   ['test/features/keys/a.long.test.ts', 'long'],

@@ -8,14 +8,13 @@ import { withSlashes } from './slashes.ts';
  * The level of a test file. Its name ends in `.LEVEL.test.ts`, or only in `.test.ts` for a unit test.
  *
  * - `unit` runs from the source, and all other levels as compiled.
- * - `built` is a unit test that starts threads or processes.
  * - `system` uses a whole scheduler or real servers, and runs in `npm test -- --all`.
  * - `main` is a system test of a main path, which also runs in `npm test`.
  * - `long` runs only in `npm run test:long`.
  */
-export type Level = 'unit' | 'built' | 'main' | 'system' | 'long';
+export type Level = 'unit' | 'main' | 'system' | 'long';
 
-const suffixes: readonly Level[] = ['built', 'main', 'system', 'long'];
+const suffixes: readonly Level[] = ['main', 'system', 'long'];
 
 export function levelOf(file: string): Level {
   return suffixes.find((suffix) => file.endsWith(`.${suffix}.test.ts`)) ?? 'unit';

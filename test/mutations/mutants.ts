@@ -238,8 +238,8 @@ export const mutants: readonly Mutant[] = [
     from: 'await runningParts.stopped(id);',
     to: '',
     proof: {
-      project: 'built',
-      test: 'dist/test/features/schedules/runs-with-parts.built.test.js',
+      project: 'system',
+      test: 'dist/test/features/schedules/runs-with-parts.system.test.js',
       name: 'after its time limit',
     },
   },

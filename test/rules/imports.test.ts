@@ -2,9 +2,8 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageRoot } from '../../shared/package-root.ts';
 import { withSlashes } from '../kit/slashes.ts';
-import { levelOf } from '../kit/test-levels.ts';
 import { describe, expect, it } from 'vitest';
-import { type Module, parseModule, readModules } from './modules.ts';
+import { parseModule, readModules } from './modules.ts';
 import { rules } from './rules.ts';
 
 const modules = readModules();
@@ -58,20 +57,6 @@ const violations: Record<string, [path: string, source: string][]> = {
   'no skipped, focused or unwritten tests': [['services/cli/a.test.ts', "it.skip('x', () => undefined);"]],
 };
 
-/** Matches code that starts a thread or a process from the compiled output. */
-const startsCompiled = /new Worker\(\s*new URL|new URL\([^)]*import\.meta\.url|'dist\/(services|test)/;
-
-/** Returns a module and all modules that it loads. */
-function loadedBy(module: Module, loaded = new Set<Module>()): Set<Module> {
-  if (loaded.has(module)) return loaded;
-  loaded.add(module);
-  for (const { path, typeOnly, lazy } of module.imports) {
-    const next = typeOnly || lazy ? undefined : modules.find((other) => other.path === path);
-    if (next !== undefined) loadedBy(next, loaded);
-  }
-  return loaded;
-}
-
 describe('the rules of the tree', () => {
   it('find the modules and their imports', () => {
     const paths = modules.map((module) => module.path);
@@ -119,14 +104,5 @@ describe('the rules of the tree', () => {
     for (const { parentPath } of files) counts.set(parentPath, (counts.get(parentPath) ?? 0) + 1);
     expect(counts.size).toBeGreaterThan(50);
     expect([...counts].filter(([, count]) => count > 40)).toEqual([]);
-  });
-
-  it('call unit tests that start threads or processes *.built.test.ts, since these need the compiled output', () => {
-    const unit = /^(services|shared|test\/(checker|demo|features|kit))\/.*\.test\.ts$/;
-    const tests = modules.filter(({ path }) => unit.test(path) && ['unit', 'built'].includes(levelOf(path)));
-    const needing = tests.filter((test) => [...loadedBy(test)].some(({ source }) => startsCompiled.test(source)));
-    expect(needing.map(({ path }) => path)).toEqual(
-      tests.map(({ path }) => path).filter((path) => path.endsWith('.built.test.ts')),
-    );
   });
 });

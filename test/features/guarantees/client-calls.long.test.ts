@@ -145,7 +145,7 @@ it.each(storesFor('postgres'))(
     const [again] = await listed('--task-id', 't7', '--state', 'SUCCEEDED');
     expect(await command('job', 'retry', id)).toMatchObject({
       code: 0,
-      err: `it was already run again; to run it once more: lts job retry ${again?.instance_id}\n`,
+      err: `nothing was started, because it was already run again; to run it once more: lts job retry ${again?.instance_id}\n`,
     });
     expect((await command('job', 'get', id)).out).toContain(`run again as  ${again?.instance_id}`);
 

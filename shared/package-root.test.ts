@@ -7,8 +7,8 @@ import { expect, it } from 'vitest';
 it('without a package.json anywhere above, the search ends and says so', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'package-root-'));
   try {
-    const moved = join(folder, 'package-root.mjs');
-    copyFileSync(fileURLToPath(new URL('./package-root.js', import.meta.url)), moved);
+    const moved = join(folder, 'package-root.mts');
+    copyFileSync(fileURLToPath(new URL('./package-root.ts', import.meta.url)), moved);
     await expect(import(/* @vite-ignore */ pathToFileURL(moved).href)).rejects.toThrow(
       `no package.json above ${folder}`,
     );

@@ -13,7 +13,7 @@ it('gives a port to no other caller while its server is down', async () => {
   expect.soft(await lastingPort(), 'in this process').not.toBe(port);
 
   const program = `
-    import { lastingPort } from ${JSON.stringify(new URL('ports.js', import.meta.url).href)};
+    import { lastingPort } from ${JSON.stringify(new URL('ports.ts', import.meta.url).href)};
     const [random, draws] = [Math.random, [${draw}]];
     Math.random = () => draws.pop() ?? random();
     process.stdout.write(String(await lastingPort()));`;
