@@ -149,12 +149,12 @@ it.each(storesFor('postgres'))(
     });
     expect((await command('job', 'get', id)).out).toContain(`run again as  ${again?.instance_id}`);
 
-    // A job that has not ended is not run again.
+    // A retry waits behind a live run of its task, which itself is not run again.
     await client.submit({ task_id: 't8', node_group: 'g', trigger_time: Date.now() + 3_600_000 });
     const [eighth] = await listed('--task-id', 't8', '--state', 'SUCCEEDED');
     const [waiting] = await listed('--task-id', 't8', '--state', 'WAITING');
     const beside = await command('job', 'retry', eighth?.instance_id ?? '');
-    expect([beside.code, beside.out]).toEqual([4, expect.stringContaining(`in place: ${waiting?.instance_id}`)]);
+    expect([beside.code, beside.out]).toEqual([0, expect.stringContaining(`starts after run ${waiting?.instance_id}`)]);
     const live = await command('job', 'retry', waiting?.instance_id ?? '');
     expect([live.code, live.err]).toEqual([4, expect.stringContaining('is WAITING; only ended jobs can run again')]);
     expect((await command('job', 'retry', newId(), '--group', 'g')).code).toBe(3);
