@@ -4,20 +4,20 @@ import { LtsError, messageOf } from '../../shared/errors/lts-error.ts';
 import { newId } from '../../shared/ids.ts';
 import { checkJobFields } from '../../shared/job/check-job.ts';
 import { isSchedule } from '../../shared/job/check-schedule.ts';
-import { refuse, type Values } from '../../shared/job/field-checks.ts';
+import { listOf, refuse, text, type Values } from '../../shared/job/field-checks.ts';
 import { jobFieldNamed } from '../../shared/job/job-fields.ts';
 import type { AsInput, NewStepJob, OrUndefined } from '../../shared/job/new-fields.ts';
 import type { JobInput, NewJob } from '../../shared/job/new-job.ts';
 import { withShorthands } from '../../shared/job/library/shorthands.ts';
 import { generatedRemover, resultReader, type TypedJob } from '../../shared/job/library/typed-job.ts';
-import { warnOnce } from '../../shared/log/process-warnings.ts';
-import { plainJson } from '../../shared/text/plain-json.ts';
-import { isTruncated, truncationOf } from '../../shared/text/truncated.ts';
+import { isTruncatedResult, truncationOf } from '../../shared/text/truncated.ts';
 import { delayOf, keepDelay } from '../../shared/time/relative-time.ts';
 import type { JobContext } from './run/job-context.ts';
 import type { Outcome } from './run/outcome.ts';
 import type { JobPart, PartResult, Runner, RunnerContext } from './run/runner.ts';
 import { asKey } from '../../shared/job/names/hashed-names.ts';
+import { isRemoved } from './typed/dropped-members.ts';
+import { sentPayload, uncheckedPayload } from './typed/sent-payload.ts';
 import { withGenerated } from './typed/generated-values.ts';
 import { type Origin, originKey } from './typed/idle-runners.ts';
 import { Checker, type PayloadSchema } from './typed/schema.ts';
@@ -30,7 +30,7 @@ export type { Failure, FailureOptions, NewFailureHandler, PayloadSchema, TypedJo
 const computedFields = ['task_id', 'limit_key', 'title'] as const;
 type Computed = (typeof computedFields)[number];
 /** Fields that the definition and the payload determine. */
-type Fixed = 'type' | 'payload' | 'payload_text' | 'payload_json' | 'content_type';
+type Fixed = 'type' | 'payload' | 'payload_text' | 'payload_json' | 'content_type' | 'whole_payload';
 
 /** The definition of a job type. Any further field of a job is a default for its jobs. */
 export type JobTypeDefinition<Input, Output> = Omit<JobInput, Fixed | Computed | 'instance_id' | 'request_id'> & {
@@ -38,6 +38,10 @@ export type JobTypeDefinition<Input, Output> = Omit<JobInput, Fixed | Computed |
   type: string;
   /** Schema of the payload. Without one, nothing is checked at run time. */
   payload?: PayloadSchema<Input, Output>;
+  /** Members that earlier releases of the type have sent and the runner may go without, such as `rows.note`. */
+  removed?: readonly string[] | undefined;
+  /** Lets the runner go without any member that its schema lacks. Default false. */
+  partial_payload?: boolean | undefined;
   /** Puts `TYPE:` before each task id, so that types of one group may compute the same ids. Default false. */
   scope_ids?: boolean | undefined;
 } & { [Name in Computed]?: string | ((payload: Output) => string | number) };
@@ -94,10 +98,13 @@ export function jobType<Input = unknown, Output = Input>(
   definition: JobTypeDefinition<Input, Output>,
 ): JobType<Input, Output>;
 export function jobType(definition: Definition): JobType<unknown> {
-  const { type, payload: schema, result: resultSchema, scope_ids: isScoped, ...fields } = definition;
+  const { type, payload: schema, result: resultSchema, scope_ids: isScoped, ...rest } = definition;
+  const { removed = [], partial_payload: isPartial = false, ...fields } = rest;
   const { task_id: _task, limit_key: key, title: _title, ...defaults } = fields;
   if (!type) refuse('type', type, 'give the name of the job type');
   const payloads = new Checker(type, 'payload', schema);
+  listOf(text(200), 1_000)(removed, 'removed');
+  const reader = { checker: payloads, mayDrop: (path: string) => isPartial || isRemoved(path, removed) };
   const results = resultSchema && new Checker(type, 'result', resultSchema);
   for (const name of ['instance_id', 'request_id'])
     if (name in defaults) refuse(name, (defaults as Values)[name], 'it names one submission; give it to job()');
@@ -142,12 +149,12 @@ export function jobType(definition: Definition): JobType<unknown> {
       [type]: marked(async (context) => {
         // A test may pass a context of its own.
         if (defaults.max_retry_times) (context as Partial<JobContext>).noteDeclaredRetries?.(defaults.max_retry_times);
-        const returned = run(await payloadOf(payloads, context), context);
+        const returned = run(await payloadOf(reader, context), context);
         return results ? storedResult(results, returned, context) : returned;
       }),
     }),
     onFailure: (run, options = {}) => ({
-      [`${type}.failed`]: marked(failureRunner(payloads, run, options), { handles: type }),
+      [`${type}.failed`]: marked(failureRunner(reader, run, options), { handles: type }),
     }),
     failureHandler: failureHandlerOf(type, defaults),
   };
@@ -170,22 +177,7 @@ function fieldsOf(
   runsOnce: boolean,
 ): PayloadFields {
   const { type, payload: schema } = definition;
-  const onConverted = (name: string): void =>
-    warnOnce(
-      `the payload of ${type} has a ${name}, which the runner gets as JSON; give the type a schema that restores it`,
-    );
-  let hasBigInt = false;
-  const onBigInt = (): void => {
-    hasBigInt = true;
-  };
-  let mayHaveDate = false;
-  const onObject = (): void => {
-    mayHaveDate = true;
-  };
-  const given = schema ? plainJson(payload, 'payload', onObject, onBigInt) : plainJson(payload, 'payload', onConverted);
-  if (hasBigInt) checker.requireBigInts(payload, given);
-  const output = checker.read(given);
-  if (mayHaveDate) checker.warnOfChangedDates(payload, given, output);
+  const { json: given, output, isWhole } = schema ? sentPayload(checker, payload) : uncheckedPayload(type, payload);
   const json = schema && runsOnce ? withGenerated(checker, given, output) : given;
   const computed = computedFields.map((name) => {
     const field = definition[name];
@@ -196,7 +188,10 @@ function fieldsOf(
       refuse(name, value, `the function of ${type} must return a text or a number`);
     return [name, name === 'limit_key' ? asKey(String(value)) : String(value)] as const;
   });
-  const fields = { ...Object.fromEntries(computed), ...(json && { payload: json, content_type: 'application/json' }) };
+  const fields = {
+    ...Object.fromEntries(computed),
+    ...(json && { payload: json, content_type: 'application/json', ...(isWhole && { whole_payload: true }) }),
+  };
   if (json === given) return fields;
   const remove = (job: JobInput, options: object): JobInput => {
     // The caller may have replaced the payload.
@@ -232,7 +227,8 @@ function readResult(checker: Checker<unknown>, ended: EndedRun | EndedPart): unk
   const { state, message } = isPart ? { state: 'SUCCEEDED', message: ended.result } : ended;
   if (!state.endsWith('SUCCEEDED')) refuse('state', state, 'only a run that has succeeded has a result');
   try {
-    if (isTruncated(message)) throw new Error(`it ${truncationOf(message)}; store large data elsewhere`);
+    if (isTruncatedResult(message))
+      throw new Error(`it ${truncationOf(message)}; a list has only its beginning, so read the run with get`);
     return checker.read(message);
   } catch (error) {
     throw new LtsError('INVALID_ARGUMENT', `the job has succeeded, but its result cannot be read: ${messageOf(error)}`);

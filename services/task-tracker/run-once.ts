@@ -1,3 +1,5 @@
+import { unknownMembersMessage } from '../../shared/job/ends/end-cause.ts';
+import { oversizedBytes, tooLargeMessage } from '../../shared/text/result-size.ts';
 import { isDeepStrictEqual } from 'node:util';
 import type { JournalSave } from '../../shared/grpc/generated/lts/v1/JournalSave.ts';
 import type { Journal } from '../../shared/workflow/journal.ts';
@@ -102,10 +104,13 @@ export async function runOnce(runners: Runners, job: JobInput, options: RunOnceO
   await stop();
   if (stopErrors.length > 0) throw stopErrors[0];
   const isLate = run.aborted === 'timeout' && !(run.isMarkedDone && run.outcome === 'ATTEMPT_OUTCOME_SUCCESS');
+  const bytes = run.outcome === 'ATTEMPT_OUTCOME_SUCCESS' && oversizedBytes(run.message);
+  if (bytes)
+    run.settle({ outcome: 'ATTEMPT_OUTCOME_FAILED', message: tooLargeMessage(bytes), truncated: false, retryAt: 0 });
   const outcome: AttemptOutcome__Output = isLate ? 'ATTEMPT_OUTCOME_EXCEPTION' : run.outcome;
   return {
     outcome: outcome.slice('ATTEMPT_OUTCOME_'.length) as EndedAttempt['outcome'],
-    message: isLate ? timedOut(run.job.executionTimeoutMs) : run.message,
+    message: isLate ? timedOut(run.job.executionTimeoutMs) : textOf(run),
     retryAt: isLate || run.retryAt === 0 ? undefined : new Date(run.retryAt),
     logs: reports.logs,
     progress: reports.progress,
@@ -280,4 +285,9 @@ class RecordedCalls extends OwnerCalls {
     });
     return parts.filter(({ state }) => states.length === 0 || states.includes(state)).toReversed();
   }
+}
+
+/** A tracker would word the list of unknown members. */
+function textOf({ message, endCause }: Run): string {
+  return endCause === 'END_CAUSE_UNKNOWN_MEMBERS' ? unknownMembersMessage(message.split('\n')) : message;
 }

@@ -140,6 +140,7 @@ export const jobFields: JobFields = {
   payload: { ...contentField, check: payload, form: 'bytes', hide: () => Buffer.alloc(0) },
   payload_text: { ...inputField, check: unconvertedText, inSteps: 'own' },
   content_type: { ...contentField, check: shortText, form: 'text' },
+  whole_payload: { ...attemptField, check: flag, form: 'flag' },
   ext_params: { ...contentField, check: params, form: 'params', inSteps: 'merged', hide: () => ({}) },
   priority: { ...attemptField, check: priorityCheck, form: 'number', inShards: false },
   trigger_time: {

@@ -121,6 +121,7 @@ export interface CommonFields extends Pick<
   | 'type'
   | 'payload_text'
   | 'content_type'
+  | 'whole_payload'
   | 'ext_params'
   | 'priority'
   | 'max_retry_times'

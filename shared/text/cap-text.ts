@@ -1,6 +1,6 @@
 import { cutMark, isTruncated, originalBytes, sizedMark, truncatedKindOf } from './truncated.ts';
 
-/** Maximum size of a result message and of a log line, in bytes of UTF-8. */
+/** Maximum size of an error, of the output of a script or call, and of a log line, in bytes of UTF-8. */
 export const maxTextBytes = 64 * 1024;
 
 /** A text within the limits of the contract. */
@@ -29,9 +29,9 @@ export function capText(raw: string, maxBytes: number = maxTextBytes, mark: stri
 }
 
 /** Caps the result or error of an attempt. A truncated one names its size. */
-export function capResult(raw: string): CappedText {
-  const capped = capText(raw);
-  return capped.truncated && !isTruncated(raw) ? capText(raw, maxTextBytes, sizedMark(Buffer.byteLength(raw))) : capped;
+export function capResult(raw: string, maxBytes: number = maxTextBytes): CappedText {
+  const capped = capText(raw, maxBytes);
+  return capped.truncated && !isTruncated(raw) ? capText(raw, maxBytes, sizedMark(Buffer.byteLength(raw))) : capped;
 }
 
 /** Caps the error of a step for the inputs of another. If it is or was truncated, its mark says that it is an error. */

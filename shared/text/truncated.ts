@@ -45,5 +45,5 @@ export function originalBytes(result: string): number | undefined {
 /** Describes the original size of a truncated result, as text to follow its name. */
 export function truncationOf(result: string): string {
   const bytes = originalBytes(result);
-  return bytes === undefined ? 'was truncated at 64 KiB' : `has ${bytes} bytes and was truncated at 64 KiB`;
+  return bytes === undefined ? 'was truncated' : `has ${bytes} bytes and was truncated`;
 }

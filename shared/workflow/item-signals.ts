@@ -1,8 +1,7 @@
+import { sliceAt } from '../text/json-slices.ts';
 import type { Job } from '../grpc/generated/lts/v1/Job.ts';
 import { signalNameCheck } from '../job/run-state.ts';
 import { refuse } from '../job/field-checks.ts';
-import { stringifyExactly } from '../text/exact-json.ts';
-import { jsonAt } from './meets-condition.ts';
 import { itemText } from './step-items.ts';
 import { withJobs } from './with-jobs.ts';
 
@@ -12,11 +11,12 @@ export function signalsOf({ wait, workflow }: Job): string[] {
 }
 
 /** Returns the `signal_suffix` of each item. Throws INVALID_ARGUMENT unless each gets valid names of its own. */
-export function suffixesOf(job: Job, source: string, items: readonly unknown[]): string[] {
+export function suffixesOf(job: Job, source: string, items: readonly string[]): string[] {
   const signals = signalsOf(job);
   const suffixes = new Set<string>();
   for (const [index, item] of items.entries()) {
-    const suffix = itemText(jsonAt(stringifyExactly({ index, item }), source) ?? '');
+    const value = sliceAt(`{"index":${index},"item":${item}}`, source);
+    const suffix = value === undefined || value === 'null' ? '' : itemText(value);
     if (suffix === '' || suffixes.has(suffix))
       refuse(`${source} of item ${index}`, suffix, 'each item needs a signal_suffix of its own');
     for (const name of signals) signalNameCheck(false)(`${name}.${suffix}`, `the signal of item ${index}`);

@@ -1,3 +1,5 @@
+import { capError } from '../text/cap-text.ts';
+import { previewBytes, previewOf } from '../text/result-size.ts';
 import type { ForEach } from '../grpc/generated/lts/v1/ForEach.ts';
 import type { Step } from '../grpc/generated/lts/v1/Step.ts';
 import { isTruncatedResult, truncationOf } from '../text/truncated.ts';
@@ -9,14 +11,26 @@ export const maxInputBytes = 1024 * 1024;
 
 const advice = 'store large results elsewhere, and return where they are';
 
-/** Results of the steps before one, as far as they have ended. */
-export function inputsOf({ after = [] }: Step, begun: ReadonlyMap<string, BegunStep>): Record<string, string> {
-  return Object.fromEntries(
-    after.flatMap(({ step: before = '' }) => {
-      const known = begun.get(before);
-      return known?.end === undefined ? [] : [[before, known.result]];
-    }),
-  );
+/**
+ * Returns the results of the steps before one, as far as they have ended. If they are too large together, the largest are
+ * shortened, so that only a runner which reads one of those fails.
+ */
+export function inputsOf(step: Step, begun: ReadonlyMap<string, BegunStep>): Record<string, string> {
+  const inputs = (step.after ?? []).flatMap(({ step: name = '' }) => {
+    const { end, result = '' } = begun.get(name) ?? {};
+    // Each item would store the whole list.
+    if (end === undefined || name === step.for_each?.step) return [];
+    const text = end === 'FAILED' ? capError(result) : result;
+    return { name, text, bytes: Buffer.byteLength(text), isError: end === 'FAILED' };
+  });
+  let excess = inputs.reduce((sum, { bytes }) => sum + bytes, -maxInputBytes);
+  const rank = ({ name, bytes }: (typeof inputs)[number]): number => (name === step.input ? 0 : bytes);
+  for (const input of excess > 0 ? inputs.toSorted((a, b) => rank(b) - rank(a)) : []) {
+    if (excess <= 0) break;
+    input.text = input.isError ? capError(input.text, previewBytes) : previewOf(input.text);
+    excess -= input.bytes - Buffer.byteLength(input.text);
+  }
+  return Object.fromEntries(inputs.map(({ name, text }) => [name, text]));
 }
 
 /** The error of a step that cannot get its inputs. Undefined if it can. */
@@ -26,14 +40,7 @@ export function inputError(step: Step, begun: ReadonlyMap<string, BegunStep>): s
   // A payload of its own is the default of the input.
   const isMissing = input !== '' && !begun.has(input) && !step.job?.payload?.length;
   if (isMissing || (end !== 'FAILED' && isTruncatedResult(payload))) return resultError('its input', input, begun);
-  const noItems = step.for_each ? itemsError(step.for_each, begun) : undefined;
-  if (noItems !== undefined) return noItems;
-  const results = Object.values(inputsOf(step, begun));
-  // A character of a string has at most three bytes.
-  if (results.reduce((sum, { length }) => sum + 3 * length, 0) <= maxInputBytes) return undefined;
-  const bytes = new TextEncoder().encode(results.join('')).length;
-  if (bytes <= maxInputBytes) return undefined;
-  return `the results of the ${results.length} steps before it have ${bytes} bytes, at most 1 MiB is allowed; ${advice}`;
+  return step.for_each ? itemsError(step.for_each, begun) : undefined;
 }
 
 /** The error of a step that cannot get its items. A missing list is not an empty one: work would be left undone. */

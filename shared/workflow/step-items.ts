@@ -1,7 +1,6 @@
+import { memberSlices, sliceAt } from '../text/json-slices.ts';
 import type { ForEach } from '../grpc/generated/lts/v1/ForEach.ts';
 import type { Workflow } from '../grpc/generated/lts/v1/Workflow.ts';
-import { stringifyExactly } from '../text/exact-json.ts';
-import { jsonAt } from './meets-condition.ts';
 
 /*
  * A step with `for_each` is one part of its run, like any other step. That part is an item run: an inner workflow whose
@@ -30,13 +29,13 @@ export function withItemSteps<W extends Workflow>(workflow: W): W {
   return { ...workflow, steps, max_parallel: each.max_parallel ?? 0 };
 }
 
-/** The list at a path of a JSON text, with exact numbers. Undefined if there is none. */
-export function listAt(json: string, path = ''): unknown[] | undefined {
-  const value = jsonAt(json, path);
-  return Array.isArray(value) ? (value as unknown[]) : undefined;
+/** Returns the items of the list at a path of a JSON text, each as a slice of that text. Undefined if there is no list. */
+export function listAt(json: string, path = ''): string[] | undefined {
+  const list = sliceAt(json, path);
+  return list?.startsWith('[') ? memberSlices(list).map(([, item]) => item) : undefined;
 }
 
 /** The payload of an item: the content of a string, and the JSON of anything else. */
-export function itemText(item: unknown): string {
-  return typeof item === 'string' ? item : stringifyExactly(item);
+export function itemText(json: string): string {
+  return json.startsWith('"') ? (JSON.parse(json) as string) : json;
 }

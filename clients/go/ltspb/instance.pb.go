@@ -283,12 +283,18 @@ const (
 	// A broadcast cancelled this shard, because its worker is away.
 	EndCause_END_CAUSE_WORKER_AWAY EndCause = 14
 	// The worker could not read the payload, and has not begun the job's code. Before its outcome FAILED or EXCEPTION
-	// counts, the job goes to the newest and then to the oldest worker, without using a retry.
+	// counts, the job goes to the other workers, without using a retry.
 	EndCause_END_CAUSE_UNREADABLE_PAYLOAD EndCause = 15
 	// With the outcome SLEEPS: a durable step has failed, and the run sleeps until the next try of that step.
 	EndCause_END_CAUSE_STEP_BACKOFF EndCause = 16
 	// A step of the workflow has undone work, so no failure handler is started.
 	EndCause_END_CAUSE_UNDONE EndCause = 17
+	// The runner has done its work, but its result had more than 1 MiB.
+	EndCause_END_CAUSE_RESULT_TOO_LARGE EndCause = 18
+	// With the outcome FAILED: the job has `whole_payload`, and the worker would drop members of it. It has not begun the
+	// job's code, and sends the paths of those members as its message, one on each line. The job waits for another
+	// worker, without using a retry.
+	EndCause_END_CAUSE_UNKNOWN_MEMBERS EndCause = 19
 )
 
 // Enum value maps for EndCause.
@@ -312,6 +318,8 @@ var (
 		15: "END_CAUSE_UNREADABLE_PAYLOAD",
 		16: "END_CAUSE_STEP_BACKOFF",
 		17: "END_CAUSE_UNDONE",
+		18: "END_CAUSE_RESULT_TOO_LARGE",
+		19: "END_CAUSE_UNKNOWN_MEMBERS",
 	}
 	EndCause_value = map[string]int32{
 		"END_CAUSE_UNSPECIFIED":                     0,
@@ -332,6 +340,8 @@ var (
 		"END_CAUSE_UNREADABLE_PAYLOAD":              15,
 		"END_CAUSE_STEP_BACKOFF":                    16,
 		"END_CAUSE_UNDONE":                          17,
+		"END_CAUSE_RESULT_TOO_LARGE":                18,
+		"END_CAUSE_UNKNOWN_MEMBERS":                 19,
 	}
 )
 
@@ -459,7 +469,8 @@ type Instance struct {
 	RetriedAs string `protobuf:"bytes,15,opt,name=retried_as,json=retriedAs,proto3" json:"retried_as,omitempty"`
 	// Id of the run of which this instance is a part. Empty for all others.
 	Parent string `protobuf:"bytes,16,opt,name=parent,proto3" json:"parent,omitempty"`
-	// True if the message is a result or error that was truncated at 64 KiB. It then ends in "… [truncated]".
+	// True if the message is only the beginning of a text. It then ends in "… [truncated]". Errors and the output of
+	// scripts and calls are cut at 64 KiB. Lists have the first KiB of a larger result, and GetInstance has all of it.
 	Truncated bool `protobuf:"varint,17,opt,name=truncated,proto3" json:"truncated,omitempty"`
 	// True if fields of `job` were omitted, so that an empty one, such as ext_params, may have a value. Set in lists
 	// without with_jobs, and for callers who may not see payloads.
@@ -1191,7 +1202,7 @@ const file_ltspb_instance_proto_rawDesc = "" +
 	"\x19ATTEMPT_OUTCOME_CANCELLED\x10\x05\x12\x18\n" +
 	"\x14ATTEMPT_OUTCOME_LOST\x10\x06\x12\x1f\n" +
 	"\x1bATTEMPT_OUTCOME_INTERRUPTED\x10\a\x12\x1a\n" +
-	"\x16ATTEMPT_OUTCOME_SLEEPS\x10\b*\xc8\x04\n" +
+	"\x16ATTEMPT_OUTCOME_SLEEPS\x10\b*\x87\x05\n" +
 	"\bEndCause\x12\x19\n" +
 	"\x15END_CAUSE_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12END_CAUSE_ORDINARY\x10\x01\x12\x17\n" +
@@ -1211,7 +1222,9 @@ const file_ltspb_instance_proto_rawDesc = "" +
 	"\x15END_CAUSE_WORKER_AWAY\x10\x0e\x12 \n" +
 	"\x1cEND_CAUSE_UNREADABLE_PAYLOAD\x10\x0f\x12\x1a\n" +
 	"\x16END_CAUSE_STEP_BACKOFF\x10\x10\x12\x14\n" +
-	"\x10END_CAUSE_UNDONE\x10\x11*w\n" +
+	"\x10END_CAUSE_UNDONE\x10\x11\x12\x1e\n" +
+	"\x1aEND_CAUSE_RESULT_TOO_LARGE\x10\x12\x12\x1d\n" +
+	"\x19END_CAUSE_UNKNOWN_MEMBERS\x10\x13*w\n" +
 	"\bLogLevel\x12\x19\n" +
 	"\x15LOG_LEVEL_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fLOG_LEVEL_DEBUG\x10\x01\x12\x12\n" +

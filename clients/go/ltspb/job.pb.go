@@ -1010,6 +1010,9 @@ type Job struct {
 	// If the run succeeds with unread messages, a new run of the same job gets them. That run fails if it receives none.
 	// `messages.sendOrStart` sets it. Only for a job with a durable runner that is no schedule and no part.
 	PassesMessages *bool `protobuf:"varint,70,opt,name=passes_messages,json=passesMessages,proto3,oneof" json:"passes_messages,omitempty"`
+	// The submitter's type reads every member of the payload, so a worker that would drop one must not run the job: see
+	// END_CAUSE_UNKNOWN_MEMBERS. Typed jobs set it.
+	WholePayload bool `protobuf:"varint,1014,opt,name=whole_payload,json=wholePayload,proto3" json:"whole_payload,omitempty"`
 	// Refuses this submission with INVALID_ARGUMENT if it would replace a job or schedule of another type, or be ignored
 	// as its duplicate. Typed jobs set it.
 	SameTypeOnly bool `protobuf:"varint,1010,opt,name=same_type_only,json=sameTypeOnly,proto3" json:"same_type_only,omitempty"`
@@ -1449,6 +1452,13 @@ func (x *Job) GetIgnoreOnExist() bool {
 func (x *Job) GetPassesMessages() bool {
 	if x != nil && x.PassesMessages != nil {
 		return *x.PassesMessages
+	}
+	return false
+}
+
+func (x *Job) GetWholePayload() bool {
+	if x != nil {
+		return x.WholePayload
 	}
 	return false
 }
@@ -3628,7 +3638,7 @@ var File_ltspb_job_proto protoreflect.FileDescriptor
 
 const file_ltspb_job_proto_rawDesc = "" +
 	"\n" +
-	"\x0fltspb/job.proto\x12\x05ltspb\"\xee\x17\n" +
+	"\x0fltspb/job.proto\x12\x05ltspb\"\x94\x18\n" +
 	"\x03Job\x12\x17\n" +
 	"\atask_id\x18\x01 \x01(\tR\x06taskId\x12\x1d\n" +
 	"\n" +
@@ -3691,7 +3701,8 @@ const file_ltspb_job_proto_rawDesc = "" +
 	"\tlimit_key\x18. \x01(\tR\blimitKey\x12!\n" +
 	"\fstart_within\x18/ \x01(\x03R\vstartWithin\x12&\n" +
 	"\x0fignore_on_exist\x18< \x01(\bR\rignoreOnExist\x12,\n" +
-	"\x0fpasses_messages\x18F \x01(\bH\aR\x0epassesMessages\x88\x01\x01\x12%\n" +
+	"\x0fpasses_messages\x18F \x01(\bH\aR\x0epassesMessages\x88\x01\x01\x12$\n" +
+	"\rwhole_payload\x18\xf6\a \x01(\bR\fwholePayload\x12%\n" +
 	"\x0esame_type_only\x18\xf2\a \x01(\bR\fsameTypeOnly\x12'\n" +
 	"\x0fwarn_other_type\x18\xf3\a \x01(\bR\rwarnOtherType\x12!\n" +
 	"\fmax_debounce\x18= \x01(\x03R\vmaxDebounce\x12-\n" +

@@ -402,7 +402,7 @@ type EndTaskRequest struct {
 	FencingToken int64 `protobuf:"varint,5,opt,name=fencing_token,json=fencingToken,proto3" json:"fencing_token,omitempty"`
 	// Outcome of the attempt. Required. Any but LOST. A worker that shuts down ends unfinished attempts as INTERRUPTED.
 	Outcome AttemptOutcome `protobuf:"varint,6,opt,name=outcome,proto3,enum=ltspb.AttemptOutcome" json:"outcome,omitempty"`
-	// Result or error text. It is cut after 64 KiB.
+	// Error text or output, which is cut after 64 KiB. It is the result unless `result` is set.
 	Message string `protobuf:"bytes,7,opt,name=message,proto3" json:"message,omitempty"`
 	// LATER: time until the retry, in milliseconds; 0 means by the job's retry policy. SLEEPS: length of the sleep; 0
 	// means 366 days, the maximum of both. A signal that the Task did not have ends the sleep.
@@ -414,13 +414,17 @@ type EndTaskRequest struct {
 	// Only with INTERRUPTED: true if the job's code has certainly not begun. Then even a job with `on_worker_loss` FAIL
 	// runs again.
 	NotBegun bool `protobuf:"varint,11,opt,name=not_begun,json=notBegun,proto3" json:"not_begun,omitempty"`
-	// As in TaskResult. Only UNREADABLE_PAYLOAD needs to be given: the tracker itself sets TIMED_OUT.
+	// As in TaskResult. The tracker itself sets TIMED_OUT.
 	EndCause *EndCause `protobuf:"varint,12,opt,name=end_cause,json=endCause,proto3,enum=ltspb.EndCause,oneof" json:"end_cause,omitempty"`
 	// Internal. Id of the last part that the attempt has added. If a rewind of the store has lost it, the attempt ends
 	// INTERRUPTED.
-	LastPart      *string `protobuf:"bytes,13,opt,name=last_part,json=lastPart,proto3,oneof" json:"last_part,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	LastPart *string `protobuf:"bytes,13,opt,name=last_part,json=lastPart,proto3,oneof" json:"last_part,omitempty"`
+	// The runner's value, in place of `message`. It is never cut: with more than 1 MiB, the run fails.
+	Result *string `protobuf:"bytes,14,opt,name=result,proto3,oneof" json:"result,omitempty"`
+	// With SUCCESS: the size of a value of more than 1 MiB, in place of `result`.
+	OversizedBytes *int64 `protobuf:"varint,15,opt,name=oversized_bytes,json=oversizedBytes,proto3,oneof" json:"oversized_bytes,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *EndTaskRequest) Reset() {
@@ -542,6 +546,20 @@ func (x *EndTaskRequest) GetLastPart() string {
 		return *x.LastPart
 	}
 	return ""
+}
+
+func (x *EndTaskRequest) GetResult() string {
+	if x != nil && x.Result != nil {
+		return *x.Result
+	}
+	return ""
+}
+
+func (x *EndTaskRequest) GetOversizedBytes() int64 {
+	if x != nil && x.OversizedBytes != nil {
+		return *x.OversizedBytes
+	}
+	return 0
 }
 
 // The reports of one caller, and its poll. The items leave `node_group` and `node_id` out.
@@ -978,7 +996,7 @@ const file_ltspb_task_service_proto_rawDesc = "" +
 	"\bprogress\x18\x06 \x01(\x01R\bprogress\x12\x12\n" +
 	"\x04text\x18\a \x01(\tR\x04text\x12\"\n" +
 	"\x04logs\x18\b \x03(\v2\x0e.ltspb.LogLineR\x04logs\x12\x18\n" +
-	"\awaiting\x18\t \x01(\bR\awaiting\"\xd6\x03\n" +
+	"\awaiting\x18\t \x01(\bR\awaiting\"\xc0\x04\n" +
 	"\x0eEndTaskRequest\x12\x1d\n" +
 	"\n" +
 	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12\x17\n" +
@@ -995,11 +1013,15 @@ const file_ltspb_task_service_proto_rawDesc = "" +
 	" \x03(\v2\x0e.ltspb.LogLineR\x04logs\x12\x1b\n" +
 	"\tnot_begun\x18\v \x01(\bR\bnotBegun\x121\n" +
 	"\tend_cause\x18\f \x01(\x0e2\x0f.ltspb.EndCauseH\x00R\bendCause\x88\x01\x01\x12 \n" +
-	"\tlast_part\x18\r \x01(\tH\x01R\blastPart\x88\x01\x01B\f\n" +
+	"\tlast_part\x18\r \x01(\tH\x01R\blastPart\x88\x01\x01\x12\x1b\n" +
+	"\x06result\x18\x0e \x01(\tH\x02R\x06result\x88\x01\x01\x12,\n" +
+	"\x0foversized_bytes\x18\x0f \x01(\x03H\x03R\x0eoversizedBytes\x88\x01\x01B\f\n" +
 	"\n" +
 	"_end_causeB\f\n" +
 	"\n" +
-	"_last_part\"\xda\x01\n" +
+	"_last_partB\t\n" +
+	"\a_resultB\x12\n" +
+	"\x10_oversized_bytes\"\xda\x01\n" +
 	"\x14ExchangeTasksRequest\x12\x1d\n" +
 	"\n" +
 	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12\x17\n" +

@@ -1,3 +1,4 @@
+import { maxCarriedBytes } from '../../../shared/text/result-size.ts';
 import type { UntypedHandleCall } from '@grpc/grpc-js';
 import { callerOf } from '../../../shared/access/caller.ts';
 import { originOf, startGroupsOf } from '../../../shared/access/passed-caller.ts';
@@ -13,7 +14,6 @@ import type { ReceivedOf } from '../../../shared/grpc/methods.ts';
 import { type UnaryService, unaryHandlers } from '../../../shared/grpc/unary-handlers.ts';
 import { isId } from '../../../shared/ids.ts';
 import { findKeptEnding } from '../../../shared/workflow/kept-ending.ts';
-import { maxTextBytes } from '../../../shared/text/cap-text.ts';
 import type { RequestIds } from '../core/admit/request-ids.ts';
 import type { AuditTrail } from '../access/audit/audit-trail.ts';
 import type { RevokedTokens } from '../access/audit/revoked-tokens.ts';
@@ -152,7 +152,7 @@ async function listAttempts(
   const max = textLimit(2 * rows.length);
   // A worker takes the result of the run from this message.
   const kept = findKeptEnding(rows.at(-1)?.attempt ?? 0, rows);
-  return { attempts: rows.map((row) => toAttempt(row, row === kept ? maxTextBytes : max)) };
+  return { attempts: rows.map((row) => toAttempt(row, row === kept ? maxCarriedBytes : max)) };
 }
 
 /** Delivers dead results again; returns how many. */

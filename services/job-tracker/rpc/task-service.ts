@@ -18,7 +18,7 @@ import {
   extendTask,
   partitionOf,
 } from '../core/complete/polled-attempts.ts';
-import { reportedOutcomes } from '../core/complete/take-results.ts';
+import { reportedOutcomes } from '../core/complete/reported-end.ts';
 import type { PollingWorkers, PollRequest } from '../core/dispatch/polling/polling-workers.ts';
 import type { RawTask } from '../core/dispatch/worker-session.ts';
 import type { Ownership } from '../core/ownership/ownership.ts';

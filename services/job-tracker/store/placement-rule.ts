@@ -52,8 +52,9 @@ export interface PlacementRule extends StoredRule {
   text: string;
   /** Whether a free worker with a runner for the job may have to leave it to others. */
   binds: boolean;
-  /** The mark of that name. Only `ruleFor` sets it. */
+  /** The marks of these names. Only `ruleFor` sets them. */
   unreadBy?: readonly string[] | undefined;
+  unknownMembers?: readonly string[] | undefined;
 }
 
 /**

@@ -97,7 +97,7 @@ export interface QueueStore extends ScheduleReads {
   appendLogs(nodeGroup: string, lines: readonly LogRow[]): Promise<void>;
   /**
    * Reads the owed results of a JobClient group that are due, for jobs of these partitions, oldest first, after a
-   * sequence number.
+   * sequence number. Large results are whole, and the list ends with the one that brings it to `pageBytes`.
    */
   readFeedback(
     submitNodeGroup: string,

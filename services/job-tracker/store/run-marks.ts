@@ -8,8 +8,10 @@ export interface Marks {
   isLastWait?: true | undefined;
   /** The journal of the run has chunks. See `journal-store.ts`. */
   hasChunks?: true | undefined;
-  /** Incarnations of the workers that could not read the payload. The run waits for the worker that `nextReader` names. */
+  /** The workers that could not read the payload, by `readerId`. The run waits for others: `dispatch/next-readers.ts`. */
   unreadBy?: readonly string[] | undefined;
+  /** Members of the payload that some worker does not know. The run waits for one that has not said so. */
+  unknownMembers?: readonly string[] | undefined;
 }
 
 /** The tag that a worker needs for a run with the mark. No worker sends these: the tracker derives them from its offer. */
@@ -41,5 +43,6 @@ export function ruleFor({ placement, marks }: WorkerNeeds): PlacementRule | unde
   if (marks === undefined) return placement;
   const rule = placement ?? ruleOf('{}');
   const tags = Object.entries(markTags).flatMap(([name, tag]) => (marks[name as keyof Marks] ? tag : []));
-  return { ...rule, tags: [...(rule.tags ?? []), ...tags], unreadBy: marks.unreadBy, binds: true };
+  const { unreadBy, unknownMembers } = marks;
+  return { ...rule, tags: [...(rule.tags ?? []), ...tags], unreadBy, unknownMembers, binds: true };
 }

@@ -15,7 +15,10 @@ import type { QueuePlace } from '../../../shared/grpc/pages.ts';
 import type { WaitsFor } from './waits-for.ts';
 import type { Marks } from './run-marks.ts';
 
-/** Reads for status calls. They run beside the commits on their own snapshot and never delay them. */
+/**
+ * Reads for status calls. They run beside the commits on their own snapshot and never delay them. Only `findInstance` and
+ * `findInstances` return a large result whole; lists have its preview.
+ */
 export interface StatusStore extends JournalQueries, ScheduleQueries, KeyQueries {
   /** Finds an instance by id, or the newest one of a task with its runs. Live instances come before ended ones. */
   findInstance(target: InstanceTarget): Promise<InstanceRow | undefined>;

@@ -1,3 +1,4 @@
+import { capResult } from '../../../shared/text/cap-text.ts';
 import { messageOf } from '../../../shared/errors/lts-error.ts';
 import { isTruncatedResult, truncationOf } from '../../../shared/text/truncated.ts';
 import { traceHeaders } from '../../../shared/trace/trace-context.ts';
@@ -87,7 +88,8 @@ function variablesOf(kind: 'PARAM' | 'INPUT', values: Values, log: RunnerLog): V
   const names = new Map<string, string[]>();
   for (const [name, value] of Object.entries(values)) {
     const variable = `JOB_${kind}_${name.toUpperCase().replaceAll(/[^A-Z0-9_]/g, '_')}`;
-    variables[variable] = value;
+    // Linux refuses variables above 128 KiB.
+    variables[variable] = kind === 'INPUT' ? capResult(value).text : value;
     names.getOrInsert(variable, []).push(name);
   }
   for (const [variable, sharing] of names)

@@ -1,10 +1,10 @@
 /* `runParts`. The JobTracker knows the parts of each batch, so the worker only gives parts, waits and reads. */
+import { guardedResult } from './guarded-result.ts';
 import type { BatchResult__Output } from '../../../shared/grpc/generated/lts/v1/BatchResult.ts';
 import type { ReadBatchRequest } from '../../../shared/grpc/generated/lts/v1/ReadBatchRequest.ts';
 import type { ReadBatchResponse__Output } from '../../../shared/grpc/generated/lts/v1/ReadBatchResponse.ts';
 import { message, whole } from '../../../shared/job/field-checks.ts';
 import { InvalidName, nameCheck } from '../../../shared/job/names/name-rule.ts';
-import { isTruncatedResult, truncationOf } from '../../../shared/text/truncated.ts';
 import { maxParallelParts } from '../../../shared/workflow/batches.ts';
 import { failForDeletedRun } from '../run/noted-cause.ts';
 import { DoNotRetry } from '../run/outcome.ts';
@@ -121,12 +121,6 @@ export class Batches {
   }
 }
 
-/** A truncated result throws when it is read, since work on a part of a list would succeed. */
 function toResult({ name, instance_id: instanceId, succeeded, result, truncated }: BatchResult__Output): PartResult {
-  const part = { name, instanceId, succeeded, result, truncated };
-  if (!succeeded || !isTruncatedResult(result)) return part;
-  const get = (): never => {
-    throw new DoNotRetry(`the result of part ${name} ${truncationOf(result)}; store large data elsewhere`);
-  };
-  return Object.defineProperty(part, 'result', { get });
+  return guardedResult({ name, instanceId, succeeded, result, truncated });
 }

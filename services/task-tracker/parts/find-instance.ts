@@ -28,6 +28,18 @@ export async function findInstance(
   return found?.instance?.job?.node_group === place.node_group ? found.instance : undefined;
 }
 
+/** Returns a listed run with its whole result, if the list has only the beginning. */
+export async function withWholeResult(
+  calls: OwnerCalls,
+  signal: AbortSignal,
+  listed: Instance__Output,
+): Promise<Instance__Output> {
+  if (!listed.truncated || listed.state !== 'INSTANCE_STATE_SUCCEEDED') return listed;
+  const place = { instance_id: listed.instance_id, node_group: listed.job?.node_group ?? '' };
+  const { message, truncated } = (await findInstance(calls, signal, place)) ?? listed;
+  return { ...listed, message, truncated };
+}
+
 type ListedAttempt = Attempt__Output & { endCause: EndCause | undefined };
 
 /** Lists the attempts of a run. */

@@ -1,3 +1,4 @@
+import { guardedResult } from './guarded-result.ts';
 import type { EndCause } from '../../../shared/job/ends/end-cause.ts';
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.ts';
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.ts';
@@ -6,14 +7,14 @@ import type { ListInstancesRequest } from '../../../shared/grpc/generated/lts/v1
 import type { ListInstancesResponse__Output } from '../../../shared/grpc/generated/lts/v1/ListInstancesResponse.ts';
 import { encodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
 import { checkJob } from '../../../shared/job/check-job.ts';
-import { isTruncated, truncationOf } from '../../../shared/text/truncated.ts';
+import { isTruncated } from '../../../shared/text/truncated.ts';
 import { traceFields } from '../../../shared/trace/trace-context.ts';
 import { batchOf, namedOrigin, originOfBatch } from '../../../shared/workflow/batches.ts';
 import { rootForJobs } from '../../../shared/workflow/passed-root.ts';
 import { Outcome } from '../run/outcome.ts';
 import type { EndedParts, NamedPart, PartResult } from '../run/runner.ts';
 import { requireCurrent, requireStored } from './confirm-wait.ts';
-import { unlessNotFound } from './find-instance.ts';
+import { findInstance, unlessNotFound } from './find-instance.ts';
 import { isGivenAsJob } from './job-part.ts';
 import { NewsWatch } from './news-watch.ts';
 import { oldestFirst, type ReadPage } from './oldest-first.ts';
@@ -332,14 +333,10 @@ export class RunParts {
     };
     // A part that does not count cannot mark the end of a page.
     const cursors = request.by_arrival || counts !== undefined ? [] : this.#cursors.filter(Boolean);
-    let isWarned = false;
     for await (const part of oldestFirst(read, cursors)) {
-      if (part.truncated && !isWarned)
-        this.#owner.warn(
-          `the result of part ${part.name} ${truncationOf(part.result)}; check the property truncated of each result`,
-        );
-      isWarned ||= part.truncated;
-      yield part;
+      const place = { instance_id: part.instanceId, node_group: nodeGroup };
+      const whole = part.succeeded && part.truncated && (await findInstance(this.#calls, this.#owner.signal, place));
+      yield guardedResult(whole ? toResult(whole) : part);
     }
   }
 

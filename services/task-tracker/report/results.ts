@@ -276,5 +276,5 @@ function isTemporary({ reason }: ResultRefusal__Output): boolean {
 }
 
 function sizeOf(result: TaskResult): number {
-  return (result.message?.length ?? 0) + 200;
+  return ((result.result ?? result.message)?.length ?? 0) + 200;
 }

@@ -1,5 +1,4 @@
 import type { Mastership } from '../../../shared/master/master-lease.ts';
-import { truncatedKindOf, truncationOf } from '../../../shared/text/truncated.ts';
 import type { Clock } from '../../../shared/time/clock.ts';
 import type { Tracer } from '../../../shared/trace/open-telemetry.ts';
 import type { OwnerCalls } from '../parts/owner-calls.ts';
@@ -55,7 +54,6 @@ export function runJob(run: Run, deps: RunJobDeps): void {
     const context = new JobContext(run, deps);
     // Runs in a runner's own thread have already passed this point on the main thread.
     if (deps.calls !== undefined) {
-      warnOfTruncated(run, context);
       // The runner may add no parts this time, for example if it has marked its rows as taken. A workflow reads its
       // steps itself.
       if (run.facts.hasParts && !run.job.fields.workflow) context.parts.inherit();
@@ -117,13 +115,6 @@ function findRunner(run: Run, { runners }: RunJobDeps): Perform | undefined {
   const types = own.length === 0 ? 'only what its runner does' : own.join(', ');
   settleThrown(run, `no runner for type ${type}; this worker has: ${types}`);
   return undefined;
-}
-
-function warnOfTruncated({ job }: Run, context: JobContext): void {
-  for (const [name, text] of Object.entries(job.inputs)) {
-    const kind = truncatedKindOf(text);
-    if (kind) context.log.warn(`the ${kind} of step ${name} in the inputs ${truncationOf(text)}`);
-  }
 }
 
 /** Starts the timeout in the stream thread, so that it also bounds a run that blocks this thread. */

@@ -87,9 +87,9 @@ export interface PartResult {
   name: string;
   instanceId: string;
   succeeded: boolean;
-  /** Return value of its runner, or the error. After `runParts`, reading a truncated return value throws. */
+  /** Return value of its runner, or the error. Reading the truncated output of a script or call throws. */
   result: string;
-  /** Whether `result` was truncated at 64 KiB. */
+  /** Whether `result` is an error or an output that was cut at 64 KiB. */
   truncated: boolean;
 }
 
@@ -162,7 +162,7 @@ export interface RunnerContext {
   readonly retryTimes: number;
   /** Results of the preceding steps of a workflow by name, or their errors if they failed. */
   readonly inputs: Readonly<Record<string, string>>;
-  /** Names of the `inputs` that were truncated at 64 KiB. Reading such a result throws, unless this was read before. */
+  /** Names of the `inputs` that are truncated. Reading such a result throws, unless this was read before. */
   readonly truncatedInputs: readonly string[];
   /** Shard to process. A job without shards is shard 0 of 1. */
   readonly shard: Shard;

@@ -1,6 +1,8 @@
 import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.ts';
 import { completedDespiteCancel } from '../../../shared/job/failure-output.ts';
-import { capResult } from '../../../shared/text/cap-text.ts';
+import { builtInTypes } from '../../../shared/job/built-in-jobs.ts';
+import { capResult, maxTextBytes } from '../../../shared/text/cap-text.ts';
+import { maxCarriedBytes } from '../../../shared/text/result-size.ts';
 import { delayOf } from '../../../shared/time/relative-time.ts';
 import { DoNotRetry, NotStarted, Outcome, Postpone, RetryLater } from './outcome.ts';
 import type { Run } from './run.ts';
@@ -10,6 +12,9 @@ import { messageOfValue } from './value-text.ts';
 import { UnreadablePayload } from './unreadable-payload.ts';
 
 const doneAdvice = 'the runner has returned after an abort; if its work is complete, call markDone() before';
+
+/** The types whose result is the output of another program. It is cut like an error. */
+const outputTypes: ReadonlySet<string> = new Set([builtInTypes.script, builtInTypes.web_call, builtInTypes.grpc_call]);
 
 /** Sets the outcome from the runner's return value. */
 export function settleReturned(run: Run, value: unknown): void {
@@ -84,8 +89,9 @@ function passedOver(text: string, value: unknown): string | undefined {
 export function settleThrown(run: Run, error: unknown): void {
   if (run.aborted === 'cancelled') return settle(run, 'ATTEMPT_OUTCOME_CANCELLED', messageOfError(error));
   if (error instanceof UnreadablePayload) {
-    settle(run, 'ATTEMPT_OUTCOME_FAILED', messageOfError(error));
-    run.endCause = 'END_CAUSE_UNREADABLE_PAYLOAD';
+    const paths = error.unknownMembers.join('\n');
+    settle(run, 'ATTEMPT_OUTCOME_FAILED', paths || messageOfError(error));
+    run.endCause = paths ? 'END_CAUSE_UNKNOWN_MEMBERS' : 'END_CAUSE_UNREADABLE_PAYLOAD';
     return;
   }
   if (error instanceof DoNotRetry) return settle(run, 'ATTEMPT_OUTCOME_FAILED', messageOfError(error));
@@ -103,7 +109,11 @@ export function settleThrown(run: Run, error: unknown): void {
 }
 
 function settle(run: Run, outcome: AttemptOutcome__Output, message: string, retryAt = 0): void {
-  const { text, truncated } = capResult(message);
+  const isOutput = outputTypes.has(run.job.type);
+  const { text, truncated } = capResult(
+    message,
+    outcome === 'ATTEMPT_OUTCOME_SUCCESS' && !isOutput ? maxCarriedBytes : maxTextBytes,
+  );
   run.settle({ outcome, message: text, truncated, retryAt });
 }
 

@@ -1,9 +1,10 @@
+import { isLarge, oversizedBytes } from '../../../shared/text/result-size.ts';
 import type { Clock } from '../../../shared/time/clock.ts';
 import type { TaskResult } from '../../../shared/grpc/generated/lts/v1/TaskResult.ts';
 import type { EndCause } from '../../../shared/job/ends/end-cause.ts';
 import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.ts';
 import { timedOut } from '../../../shared/job/failure-output.ts';
-import { type EndedBatch, readEnded } from '../report/ended-batch.ts';
+import { type EndDetails, type EndedBatch, readEnded } from '../report/ended-batch.ts';
 import { ProgressBoard } from '../report/progress-board.ts';
 import { Deadlines } from './deadlines.ts';
 import { StoppingRuns } from './stopping-runs.ts';
@@ -131,7 +132,7 @@ export class RunReports {
         attempt: attempt.attempt,
         incarnation,
         outcome: stopped?.outcome ?? outcome,
-        message: stopped?.message ?? message,
+        ...(stopped ? { message: stopped.message } : carried(message, outcome, endCause)),
         truncated: stopped === undefined && truncated,
         retry_at: stopped === undefined ? retryAt : 0,
         started_at: startedAt,
@@ -166,4 +167,12 @@ export class RunReports {
         this.progress.set(handle, { instance_id: attempt.instanceId, attempt: attempt.attempt, progress, text });
     }
   }
+}
+
+/** Returns the fields that carry a message. A large result needs its own, because the tracker cuts `message`. */
+function carried(message: string, outcome: EndDetails['outcome'], cause: EndDetails['endCause']): TaskResult {
+  const isResult = outcome === 'ATTEMPT_OUTCOME_SUCCESS';
+  if (!(isResult || cause === 'END_CAUSE_OUTCOME_KEPT') || !isLarge(message)) return { message };
+  const bytes = isResult && oversizedBytes(message);
+  return bytes ? { oversized_bytes: bytes } : { result: message };
 }

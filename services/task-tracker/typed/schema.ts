@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { LtsError } from '../../../shared/errors/lts-error.ts';
 import { refuse } from '../../../shared/job/field-checks.ts';
-import { warnOnce } from '../../../shared/log/process-warnings.ts';
 import { isPromiseLike } from '../run/lazy-result.ts';
 import {
   asDate,
@@ -25,6 +24,9 @@ export type Validated<Output> =
   | { readonly value: Output; readonly issues?: undefined }
   | { readonly issues: readonly Issue[] };
 
+/** The answer of a schema. `restored` is the input that it has accepted, if that has a Date or BigInt in place of a text. */
+export type Checked<Output> = Validated<Output> & { readonly restored?: unknown };
+
 interface Issue {
   readonly message: string;
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
@@ -45,20 +47,20 @@ export class Checker<Output> {
   }
 
   /** Checks a JSON value. Where the schema refuses a text, it gets the Date or BigInt that the text stands for. */
-  validate(value: unknown): Validated<Output> | Promise<Validated<Output>> {
+  validate(value: unknown): Checked<Output> | Promise<Checked<Output>> {
     const checked = this.validateAsIs(value);
     return isPromiseLike(checked) || !checked.issues ? checked : this.#validateRestored(value, checked.issues);
   }
 
-  #validateRestored(json: unknown, firstIssues: readonly Issue[]): Validated<Output> {
+  #validateRestored(json: unknown, firstIssues: readonly Issue[]): Checked<Output> {
     let value = json;
     let issues = firstIssues;
     // A schema may report further issues only when the first ones are gone.
     for (;;) {
       const next = convertedAt(value, issues.map(pathOf), asDateOrBigInt);
-      const checked = next === undefined ? undefined : this.#validateQuietly(next);
+      const checked = next === undefined ? undefined : this.validateQuietly(next);
       if (checked === undefined) break;
-      if (!checked.issues) return checked;
+      if (!checked.issues) return { value: checked.value, restored: next };
       value = next;
       issues = checked.issues;
     }
@@ -68,8 +70,8 @@ export class Checker<Output> {
       .flatMap((path) => pathsWhere(valueAt(value, path), (each) => typeof each === 'string', path));
     for (const convert of [asDate, asDateOrBigInt]) {
       const next = convertedAt(value, texts, convert);
-      const checked = next === undefined ? undefined : this.#validateQuietly(next);
-      if (checked && !checked.issues) return checked;
+      const checked = next === undefined ? undefined : this.validateQuietly(next);
+      if (checked && !checked.issues) return { value: checked.value, restored: next };
     }
     // Digits that do not fit as a BigInt either were more likely meant as a text or a number.
     const firstByPath = new Map(firstIssues.map((issue) => [pathOf(issue).join('.'), issue]));
@@ -78,8 +80,8 @@ export class Checker<Output> {
     return { issues: issues.map(reported) };
   }
 
-  /** Returns undefined if a transform of the schema fails on the value. */
-  #validateQuietly(value: unknown): Validated<Output> | undefined {
+  /** Returns undefined if a transform of the schema fails on the value, or the schema is asynchronous. */
+  validateQuietly(value: unknown): Validated<Output> | undefined {
     try {
       const checked = this.validateAsIs(value);
       if (!isPromiseLike(checked)) return checked;
@@ -90,43 +92,36 @@ export class Checker<Output> {
     return undefined;
   }
 
-  /** Throws INVALID_ARGUMENT if the schema refuses a BigInt of the given value, or if one would arrive as another value. */
-  requireBigInts(given: unknown, json: string): void {
-    const direct = this.#validateQuietly(given);
+  /** Throws INVALID_ARGUMENT if the schema refuses a BigInt of the given value. */
+  requireBigInts(given: unknown): void {
+    const direct = this.validateQuietly(given);
     const refused = direct?.issues?.filter((issue) => typeof valueAt(given, pathOf(issue)) === 'bigint') ?? [];
     if (refused.length > 0) throw new LtsError('INVALID_ARGUMENT', this.textOf(refused));
-    const output = this.read(json);
-    const lost = this.findChanged(given, json, output, (each) => typeof each === 'bigint');
-    if (lost === undefined) return;
-    const arrival = typeof valueAt(output, lost) === 'string' ? 'a text' : 'another value';
-    throw new LtsError(
-      'INVALID_ARGUMENT',
-      `${[this.#field, ...lost].join('.')} is a BigInt that would arrive as ${arrival}; give ${this.type} a schema that takes no text there`,
-    );
-  }
-
-  /** Only warns, because releases up to 0.24.0 have accepted such a Date. It names no row of a list, so that it warns once. */
-  warnOfChangedDates(given: unknown, json: string, output: unknown): void {
-    const lost = this.findChanged(given, json, output, (each) => each instanceof Date);
-    if (lost === undefined) return;
-    const name = [this.#field, ...lost.filter((each) => !/^\d+$/.test(each))].join('.');
-    warnOnce(
-      `${name} of ${this.type} has a Date that would arrive as another value; use a schema that takes no text there`,
-    );
   }
 
   /**
-   * Returns the path of a Date or BigInt for which the schema gives another value if it has travelled as JSON.
+   * Throws INVALID_ARGUMENT if a Date or BigInt would arrive as another value.
    *
    * @param output what the schema gives for the JSON of the given value
-   * @param isWatched selects the values to compare
    */
-  findChanged(given: unknown, json: string, output: unknown, isWatched: (value: unknown) => boolean): Path | undefined {
-    const watched = pathsWhere(given, isWatched);
+  requireUnchanged(given: unknown, json: string, output: unknown): void {
+    const lost = this.#findChanged(given, json, output);
+    if (lost === undefined) return;
+    const kind = valueAt(given, lost) instanceof Date ? 'Date' : 'BigInt';
+    const arrival = typeof valueAt(output, lost) === 'string' ? 'a text' : 'another value';
+    throw new LtsError(
+      'INVALID_ARGUMENT',
+      `${[this.#field, ...lost].join('.')} is a ${kind} that would arrive as ${arrival}; give ${this.type} a schema that takes no text there`,
+    );
+  }
+
+  /** Returns the path of a Date or BigInt for which the schema gives another value if it has travelled as JSON. */
+  #findChanged(given: unknown, json: string, output: unknown): Path | undefined {
+    const watched = pathsWhere(given, isDateOrBigInt);
     if (watched.length === 0) return undefined;
     // A schema may change its input, so it gets a copy.
     const validateCopy = (): Validated<Output> | undefined =>
-      this.#validateQuietly(convertedAt(fromJson(json), pathsWhere(given, isDateOrBigInt), asDateOrBigInt));
+      this.validateQuietly(convertedAt(fromJson(json), watched, asDateOrBigInt));
     const direct = validateCopy();
     if (direct === undefined || direct.issues) return undefined;
     const differsIn = (other: unknown, path: Path): boolean =>
@@ -144,7 +139,12 @@ export class Checker<Output> {
 
   /** Returns the output for a JSON text. Throws INVALID_ARGUMENT. */
   read(json: string): Output {
-    const checked = this.validate(fromJson(json));
+    return this.accept(fromJson(json)).value;
+  }
+
+  /** Returns the output for a JSON value, and the input that the schema has accepted. Throws INVALID_ARGUMENT. */
+  accept(json: unknown): { value: Output; input: unknown } {
+    const checked = this.validate(json);
     if (isPromiseLike(checked)) {
       checked.then(undefined, () => undefined);
       throw new LtsError(
@@ -153,7 +153,7 @@ export class Checker<Output> {
       );
     }
     if (checked.issues) throw new LtsError('INVALID_ARGUMENT', this.textOf(checked.issues));
-    return checked.value;
+    return { value: checked.value, input: checked.restored ?? json };
   }
 
   textOf(issues: readonly Issue[]): string {

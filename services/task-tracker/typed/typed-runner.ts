@@ -5,26 +5,43 @@ import { firstRunOf } from '../parts/first-run.ts';
 import { type JobContext, unwatched } from '../run/job-context.ts';
 import { completed } from '../run/lazy-result.ts';
 import { DoNotRetry, Outcome } from '../run/outcome.ts';
-import { resultJson } from '../run/result-json.ts';
+import type { DecodedJob } from '../run/decoded-job.ts';
+import { toPlain } from '../run/json-text.ts';
 import type { Runner, RunnerContext } from '../run/runner.ts';
 import { endingOf } from '../run/settle.ts';
 import { UnreadablePayload } from '../run/unreadable-payload.ts';
+import { droppedMembers, unreadMembers } from './dropped-members.ts';
 import { forRun } from './generated-values.ts';
-import { isDateOrBigInt } from './restored-values.ts';
 import type { Checker } from './schema.ts';
 
-/** Reads the payload of a run. Throws UnreadablePayload if it does not fit. */
+/** How a job type reads its payloads. */
+export interface PayloadReader<Output> {
+  checker: Checker<Output>;
+  /** Whether the runner may go without this member. */
+  mayDrop: (path: string) => boolean;
+}
+
+/** Reads the payload of a run. Throws UnreadablePayload if it does not fit, or if members of a typed submit would be lost. */
 export async function payloadOf<Output>(
-  checker: Checker<Output>,
+  { checker, mayDrop }: PayloadReader<Output>,
   context: RunnerContext,
   failedId?: string,
 ): Promise<Output> {
   // A test may pass a context of its own.
   const runOf = async (): Promise<string> =>
     'hasCalls' in context ? firstRunOf(unwatched(context as JobContext), failedId) : (failedId ?? context.instanceId);
+  const isWhole = (context.job as Partial<DecodedJob>).fields?.whole_payload;
   let problem: string | undefined;
   for (const input of readingsOf(context, checker.type)) {
     const checked = await checker.validate(input);
+    if (isWhole) {
+      const lost = checked.issues
+        ? unreadMembers(checker, input)
+        : droppedMembers(checker, checked.restored ?? input, checked.value);
+      const unknown = lost.filter((path) => !mayDrop(path));
+      if (unknown.length > 0)
+        throw new UnreadablePayload(`the type ${checker.type} lacks ${unknown.join(', ')}`, unknown);
+    }
     if (!checked.issues) return forRun(checker, input, checked.value, runOf);
     problem ??= checker.textOf(checked.issues);
   }
@@ -41,19 +58,23 @@ export async function storedResult(
   if (endingOf(given) !== undefined) return given;
   const value = given instanceof Outcome ? await valueIn(checker, given.message) : given;
   try {
-    const json = resultJson(value, (text) => context.log.warn(text));
+    const json = jsonOf(value);
     const output = checker.read(json);
-    // A result without JSON may have cycles.
-    const lost = json && checker.findChanged(value, json, output, isDateOrBigInt);
-    if (lost)
-      context.log.warn(
-        `${['result', ...lost].join('.')} would arrive as another value; use a schema that takes no text there`,
-      );
+    if (json !== '') checker.requireUnchanged(value, json, output);
     return given instanceof Outcome ? Outcome.success(json) : json;
   } catch (error) {
     // A runner that stops halfway has no result.
     unwatched(context).signal.throwIfAborted();
     throw new DoNotRetry(`the runner has returned, but ${messageOf(error)}`);
+  }
+}
+
+/** Returns '' for a circular value, such as the reply of an HTTP client. A schema may accept that there is no result. */
+function jsonOf(result: unknown): string {
+  try {
+    return JSON.stringify(result, toPlain) ?? '';
+  } catch {
+    return '';
   }
 }
 
@@ -75,7 +96,7 @@ export interface FailureOptions {
 
 /** Returns the runner of a failure handler. */
 export function failureRunner<Output>(
-  checker: Checker<Output>,
+  reader: PayloadReader<Output>,
   run: (payload: Output, failure: Failure, context: RunnerContext) => unknown,
   { unreadable }: FailureOptions,
 ): Runner {
@@ -83,10 +104,11 @@ export function failureRunner<Output>(
     const failure = failureIn(context);
     let payload: Output;
     try {
-      payload = await payloadOf(checker, context, failure.instance_id);
+      payload = await payloadOf(reader, context, failure.instance_id);
     } catch (error) {
       const isLastReader = (context as Partial<JobContext>).hasNextReader !== true;
-      if (!unreadable || !isLastReader || !(error instanceof UnreadablePayload)) throw error;
+      const isUnreadable = error instanceof UnreadablePayload && error.unknownMembers.length === 0;
+      if (!unreadable || !isLastReader || !isUnreadable) throw error;
       return unreadable(rawPayloadOf(context), failure, context);
     }
     return run(payload, failure, context);

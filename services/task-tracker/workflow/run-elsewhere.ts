@@ -77,7 +77,9 @@ export async function runElsewhere(context: WorkflowContext, run: Job__Output, s
     // A rewind of the store may lose the job. The id of one that the retention has deleted is refused.
     const ended = await endOf(context.calls, signal, async () => (await find()) ?? submit().then(find));
     if (ended === undefined) return forgotten(signal, jobRef);
-    noteCause(signal, endCauseOf(ended));
+    const cause = endCauseOf(ended);
+    // With these causes, the tracker would offer the proxy to other workers.
+    if (cause !== 'END_CAUSE_UNREADABLE_PAYLOAD' && cause !== 'END_CAUSE_UNKNOWN_MEMBERS') noteCause(signal, cause);
     return ended.state === 'INSTANCE_STATE_SUCCEEDED' ? Outcome.success(ended.message) : Outcome.failed(ended.message);
   } catch (error) {
     if (messageOf(error).includes('a repeat could not be recognised'))

@@ -1,3 +1,4 @@
+import { maxResultBytes } from '../../../shared/text/result-size.ts';
 import { LtsError } from '../../../shared/errors/lts-error.ts';
 import { type EndCause, isForDeletedRun } from '../../../shared/job/ends/end-cause.ts';
 import { noteCause } from '../run/noted-cause.ts';
@@ -31,6 +32,7 @@ import type { RunnerContext } from '../run/runner.ts';
 import { type Item, jobOfStep, keysOfSteps } from './step-job.ts';
 import { runElsewhere, stepToPassOn } from './run-elsewhere.ts';
 import { type EarlierWork, partsOf, readEarlierWork } from './earlier-work.ts';
+import { LargeResults } from './large-results.ts';
 import { isUndone, resultOf, resultOfItems } from './workflow-result.ts';
 import type { Timer } from '../../../shared/time/clock.ts';
 import { suffixesOf } from '../../../shared/workflow/item-signals.ts';
@@ -123,7 +125,7 @@ async function runSteps(context: WorkflowContext, job: Job__Output): Promise<unk
 function itemsOf({ payload, workflow }: Job__Output, suffix: string | undefined): Item[] | undefined {
   const values = listAt(Buffer.from(payload).toString());
   const suffixes = values && suffix ? suffixesOf(workflow?.steps[0]?.job ?? {}, suffix, values) : [];
-  return values?.map((value, index) => ({ value, signalSuffix: suffixes[index] }));
+  return values?.map((json, index) => ({ json, signalSuffix: suffixes[index] }));
 }
 
 class WorkflowSteps {
@@ -137,6 +139,7 @@ class WorkflowSteps {
   /** Reported ends, by run id of the step. A report can arrive before the answer that names the run. */
   readonly #ends = new Map<string, BegunStep>();
   readonly #watch: NewsWatch;
+  readonly #results: LargeResults;
   /** Decisions of users about steps. */
   #decided: Rerun;
   #isHeld = false;
@@ -152,13 +155,14 @@ class WorkflowSteps {
   constructor(context: WorkflowContext, job: Job__Output, items: readonly Item[] | undefined) {
     this.#context = context;
     this.#items = items;
+    this.#results = new LargeResults(context, items === undefined ? Infinity : maxResultBytes);
     this.#job = job;
     this.#decided = job.rerun ?? {};
     this.#mustPoll = context.attempt > 1;
     this.#beganAt = context.calls.clock.now();
     this.#watch = new NewsWatch(context.calls, context, (step) => {
       if (step === undefined) this.#mustPoll = true;
-      else this.#ends.set(step.instance_id, begunStep({ ...step, ended_at: 1 }));
+      else this.#ends.set(step.instance_id, begunStep({ ...step, message: this.#results.keep(step), ended_at: 1 }));
     });
   }
 
@@ -280,7 +284,7 @@ class WorkflowSteps {
   /** Reads all steps that have begun, and the decisions of users. */
   async #poll(): Promise<void> {
     this.#mustPoll = false;
-    const all = await partsOf(this.#context, this.#context.instanceId);
+    const all = await this.#results.complete(await partsOf(this.#context, this.#context.instanceId));
     const { parts, newest, begun, rerun, isHeld } = readSteps(all, this.#job.rerun);
     this.#beganAt = all.reduce((first, part) => Math.min(first, part.created_at), this.#beganAt);
     // Any other step keeps its name, so that it cannot be added twice.

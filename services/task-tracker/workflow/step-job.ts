@@ -4,7 +4,6 @@ import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.ts';
 import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.ts';
 import { fieldsWhere } from '../../../shared/job/job-fields.ts';
 import { capError } from '../../../shared/text/cap-text.ts';
-import { stringifyExactly } from '../../../shared/text/exact-json.ts';
 import type { StepPlan } from '../../../shared/workflow/plan-steps.ts';
 import { proxyOf } from '../../../shared/workflow/step-elsewhere.ts';
 import { inputsOf, maxInputBytes } from '../../../shared/workflow/step-inputs.ts';
@@ -17,7 +16,8 @@ const mergedFields = fieldsWhere(({ inSteps }) => inSteps === 'merged');
 
 /** An item of an item run. */
 export interface Item {
-  value: unknown;
+  /** Its JSON, as the list has it. */
+  json: string;
   signalSuffix: string | undefined;
 }
 
@@ -51,10 +51,10 @@ export function keysOfSteps({ workflow }: Job): string[] {
     .filter(Boolean);
 }
 
-function jobOfItem(run: Job__Output, step: Step, { value, signalSuffix }: Item): Job {
-  const job = withDataOf(run, step, itemText(value));
+function jobOfItem(run: Job__Output, step: Step, { json, signalSuffix }: Item): Job {
+  const job = withDataOf(run, step, itemText(json));
   // A call would send the content type to its server.
-  if (typeof value === 'string' && !job.web_call && !job.grpc_call) job.content_type ||= stringItemType;
+  if (json.startsWith('"') && !job.web_call && !job.grpc_call) job.content_type ||= stringItemType;
   return signalSuffix === undefined ? job : withSignalSuffix(job, signalSuffix);
 }
 
@@ -72,9 +72,7 @@ function inputsOfStep(run: Job__Output, step: Step, plan: StepPlan): Record<stri
   }
   // The first steps of an inner workflow follow the steps before that workflow.
   if (!step.after?.length) return run.inputs;
-  // Each item would store the whole list.
-  const names = Object.keys(inputsOf(step, ends)).filter((name) => name !== step.for_each?.step);
-  return Object.fromEntries(names.map((name) => [name, inputOf(name, plan) ?? '']));
+  return inputsOf(step, ends);
 }
 
 /** The inner workflow that runs the items of a step. */
@@ -98,7 +96,7 @@ function itemRunOf(
     },
   };
   const workflow: Workflow = { steps: [step], ...(stops && { on_failure: 'FAILURE_ACTION_STOP' }) };
-  const payload = Buffer.from(stringifyExactly(items));
+  const payload = Buffer.from(`[${items.join()}]`);
   return withDataOf(run, { job: { type: 'lts.workflow', workflow, payload } }, undefined);
 }
 
@@ -112,6 +110,7 @@ export function withDataOf(run: Job__Output, step: Step, input: string | undefin
     ...job,
     ...Object.fromEntries(mergedFields.map((name) => [name, { ...(run[name] as object), ...(job[name] as object) }])),
     ...(payload === undefined ? {} : { payload }),
+    ...(input !== undefined && job.whole_payload && { whole_payload: false }),
     ...(payload === run.payload && !job.content_type ? { content_type: run.content_type } : {}),
   };
 }

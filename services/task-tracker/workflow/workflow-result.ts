@@ -1,3 +1,4 @@
+import { exceeds, maxResultBytes } from '../../../shared/text/result-size.ts';
 import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.ts';
 import { capText, maxTextBytes } from '../../../shared/text/cap-text.ts';
 import { truncatedKindOf, originalBytes, sizedMark } from '../../../shared/text/truncated.ts';
@@ -46,8 +47,8 @@ export function resultOfItems(plan: StepPlan): Outcome {
   const results = Array.from(plan.states.keys(), (name) => plan.ends.get(name)?.result ?? 'null');
   const list = `[${results.map((each) => (jsonAt(each, '') === undefined ? JSON.stringify(each) : each.trim())).join()}]`;
   const cut = results.filter(truncatedKindOf);
-  if (cut.length === 0) return Outcome.success(list);
-  // A list with a truncated result is truncated itself.
+  if (cut.length === 0 && !exceeds(list, maxResultBytes)) return Outcome.success(list);
+  // All items have succeeded, so only a step that reads this list fails.
   const lostBytes = cut.reduce(
     (sum, each) => sum + Math.max((originalBytes(each) ?? 0) - Buffer.byteLength(each), 0),
     0,

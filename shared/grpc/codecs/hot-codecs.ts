@@ -36,6 +36,7 @@ const plainJobFields: ReadonlySet<string> = new Set([
   'instance_id',
   'trace_parent',
   'trace_state',
+  'whole_payload',
 ]);
 
 /** Returns the bytes of a job, or undefined if protobufjs must write it. */
@@ -60,6 +61,7 @@ function writeJob(w: WireWriter, job: Job): void {
   w.text(17, job.instance_id);
   w.text(1003, job.trace_parent);
   w.text(1004, job.trace_state);
+  w.bool(1014, job.whole_payload);
 }
 
 /** Sets the fields that the bytes have. Returns undefined if protobufjs must read them. */
@@ -82,6 +84,7 @@ export function decodePlainJob(bytes: Buffer, job: Job__Output): Job__Output | u
     if (r.has(1000)) job.root_run = r.message(1000, readRootRun);
     if (r.has(1003)) job.trace_parent = r.text(1003);
     if (r.has(1004)) job.trace_state = r.text(1004);
+    if (r.has(1014)) job.whole_payload = r.bool(1014);
     if (r.has(33)) job.parent = r.message(33, readParent);
     return job;
   });
@@ -187,6 +190,7 @@ const attemptOutcomes = [
 ] as const;
 
 function writeTaskResult(w: WireWriter, result: TaskResult): void {
+  if (result.result !== undefined || result.oversized_bytes !== undefined) return w.giveUp();
   w.text(1, result.instance_id);
   w.int32(2, result.attempt);
   w.text(3, result.incarnation);

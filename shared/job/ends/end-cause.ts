@@ -23,6 +23,8 @@ export const endCauseNames: readonly EndCause__Output[] = [
   'END_CAUSE_UNREADABLE_PAYLOAD',
   'END_CAUSE_STEP_BACKOFF',
   'END_CAUSE_UNDONE',
+  'END_CAUSE_RESULT_TOO_LARGE',
+  'END_CAUSE_UNKNOWN_MEMBERS',
 ];
 
 /** A run, an attempt, a result or a refusal, from the contract or a store. */
@@ -62,4 +64,9 @@ export function isCompletedWithoutParts(cause: EndCause | undefined): boolean {
 /** Whether a step counts as failed, although its work may have succeeded. */
 export function isUnknownEnd(cause: EndCause | undefined): boolean {
   return cause === 'END_CAUSE_STEP_JOB_DELETED' || cause === 'END_CAUSE_EARLIER_STEP_DELETED';
+}
+
+/** Returns the message of an attempt with the cause UNKNOWN_MEMBERS. */
+export function unknownMembersMessage(paths: readonly string[]): string {
+  return `the worker has not run the job, because its type lacks ${paths.join(', ')}`;
 }

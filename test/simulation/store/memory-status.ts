@@ -1,3 +1,4 @@
+import { endedTexts } from '../../../services/job-tracker/store/common/ended-texts.ts';
 import { keptStateOf, unreadOf } from './run-states.ts';
 import { page as pageOfRows } from '../../../services/job-tracker/store/page.ts';
 import type { JournalChunk } from '../../../shared/workflow/journal-chunks.ts';
@@ -454,9 +455,9 @@ function instanceRow(row: Row, job: Buffer | undefined): InstanceRow {
     attempts,
     retryTimes,
     lostTimes,
-    message,
     worker,
   } = row;
+  const message = job === undefined && endedAt > 0 ? endedTexts(row.message).message : row.message;
   const lastWorker = workerOf(row);
   return {
     seq,

@@ -302,6 +302,7 @@ export const leftOut: Readonly<Record<string, string>> = {
   delay: 'a short form of trigger_time',
   ignore_on_exist: 'it is for programs that repeat their submits',
   passes_messages: 'it is for programs that send messages',
+  whole_payload: 'typed jobs set it',
   same_type_only: 'it is for programs that compute their task ids',
   warn_other_type: 'it is for programs that compute their task ids',
   original_task_id: 'it is for programs that compute their task ids',

@@ -26,8 +26,10 @@ export interface EndHints {
   wasJoined?: boolean;
   /** The schedule was deleted or suspended, so the instance gets no further attempt. */
   scheduleStopped?: boolean;
-  /** FAILED, EXCEPTION: the incarnation of the worker, if it could not read the payload and another worker may. */
+  /** FAILED, EXCEPTION: the `readerId` of the worker, if it could not read the payload and another worker may. */
   unreadBy?: string | undefined;
+  /** FAILED: the members of the payload that the worker would have dropped. */
+  unknownMembers?: readonly string[] | undefined;
 }
 
 /** Maximum delay of a retry that a runner may request. */
@@ -50,7 +52,8 @@ export function decide(run: FinishedRun, outcome: AttemptOutcome, hints: EndHint
   const { policy, retryTimes, lostTimes } = run;
   const atOnce = { dueAt: now, retryTimes, lostTimes };
   const handOver = { ...atOnce, isHandOver: true } as const;
-  if (hints.unreadBy !== undefined && !run.cancelling && !hints.scheduleStopped) return handOver;
+  if ((hints.unreadBy ?? hints.unknownMembers) !== undefined && !run.cancelling && !hints.scheduleStopped)
+    return handOver;
   if (outcome === 'SUCCESS') return { state: 'SUCCEEDED' };
   if (outcome === 'FAILED') return { state: 'FAILED' };
   if (run.cancelling) return { state: 'CANCELLED' };

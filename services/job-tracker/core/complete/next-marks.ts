@@ -16,7 +16,10 @@ export function withNextMarks(
   return marked === policy ? next : { ...next, policy: marked };
 }
 
-function changedMarks({ unreadBy = [] }: Marks, outcome: AttemptOutcome, hints: EndHints): Marks {
+function changedMarks({ unreadBy = [], unknownMembers = [] }: Marks, outcome: AttemptOutcome, hints: EndHints): Marks {
+  // A worker that knew the members but could not read them tries again, and then fails the run.
+  if (hints.unknownMembers !== undefined)
+    return { unknownMembers: [...new Set([...unknownMembers, ...hints.unknownMembers])].sort(), unreadBy: undefined };
   if (hints.unreadBy !== undefined) return { unreadBy: [...unreadBy, hints.unreadBy] };
   const callsRunnerAgain = outcome === 'LATER' || outcome === 'EXCEPTION' || outcome === 'SLEEPS';
   if (callsRunnerAgain) return { unreadBy: undefined, onlyWaits: undefined };

@@ -154,11 +154,14 @@ function resultOf(request: EndTaskRequest__Output, held: HeldAttempt | undefined
     // An interruption without a start would let a job run again that must not run twice.
     started_at: request.not_begun ? 0 : (held?.execution.assignedAt ?? now),
     ended_at: now,
+    ...(request.result !== undefined && { result: request.result }),
+    ...(request.oversized_bytes !== undefined && { oversized_bytes: request.oversized_bytes }),
   };
   const isOwnEnd = outcome === 'ATTEMPT_OUTCOME_SUCCESS' || outcome === 'ATTEMPT_OUTCOME_FAILED';
   if (held?.lease.knowsTimeout !== true || held.execution.cancelling || isOwnEnd) return result;
   const text = [timedOut(held.execution.policy.timeoutMs), message].filter(Boolean).join('; ');
-  return { ...result, outcome: 'ATTEMPT_OUTCOME_EXCEPTION', message: text, end_cause: 'END_CAUSE_TIMED_OUT' };
+  const { result: _kept, ...timedOutResult } = result;
+  return { ...timedOutResult, outcome: 'ATTEMPT_OUTCOME_EXCEPTION', message: text, end_cause: 'END_CAUSE_TIMED_OUT' };
 }
 
 async function storeLogs({ logs, clock }: PolledDeps, report: AttemptReport): Promise<void> {

@@ -1,31 +1,18 @@
 import type { ResultRefusal } from '../../../../shared/grpc/generated/lts/v1/ResultRefusal.ts';
-import { endCauseOf } from '../../../../shared/job/ends/end-cause.ts';
 import type { Results__Output } from '../../../../shared/grpc/generated/lts/v1/Results.ts';
 import type { TaskResult__Output } from '../../../../shared/grpc/generated/lts/v1/TaskResult.ts';
 import { quoted } from '../../../../shared/errors/quoted.ts';
 import { isId } from '../../../../shared/ids.ts';
 import { builtInTypes } from '../../../../shared/job/built-in-jobs.ts';
 import type { Logger } from '../../../../shared/log/logger.ts';
-import { capResult } from '../../../../shared/text/cap-text.ts';
-import { isTruncated, sizedMark } from '../../../../shared/text/truncated.ts';
 import type { Worker } from '../dispatch/worker.ts';
 import type { WorkerDirectory } from '../dispatch/worker-directory.ts';
 import type { WorkerSession } from '../dispatch/worker-session.ts';
 import type { CommitPipeline } from '../queue/commit-pipeline.ts';
-import type { AttemptOutcome } from '../../store/instance-state.ts';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.ts';
 import type { LostAttempts } from './lost-attempts.ts';
-import type { AttemptEnd } from '../../store/transitions.ts';
-import { storableTime } from './storable.ts';
+import { endOf, unknownMembersOf } from './reported-end.ts';
 import type { AttemptSettlement } from './settle-attempt.ts';
-
-/** Outcomes that a worker may report. LOST is not among them, and an unknown outcome counts as an exception. */
-export const reportedOutcomes: ReadonlyMap<unknown, AttemptOutcome> = new Map(
-  (['SUCCESS', 'FAILED', 'LATER', 'EXCEPTION', 'CANCELLED', 'INTERRUPTED', 'SLEEPS'] as const).map((outcome) => [
-    `ATTEMPT_OUTCOME_${outcome}`,
-    outcome,
-  ]),
-);
 
 /** Takes results from workers (step 5). Each frame is acknowledged once all of its results are stored or refused. */
 export class ResultIntake {
@@ -115,6 +102,9 @@ export class ResultIntake {
     // After a takeover, the worker that can read the payload may not have come back yet.
     if (isUnread && !hasNextReader && this.#workers.masters.settlesInMs(owned) > 0)
       return settle('REFUSAL_REASON_LOADING');
+    const reader = this.#workers.find(execution.worker);
+    const unknownMembers = unknownMembersOf(result);
+    if (unknownMembers !== undefined) reader?.lacks(execution.type, unknownMembers);
     const handsOver = hasNextReader || (isUnread && mayRelyOnNextReader(execution));
     // The library's coordinator has read its steps. It leaves parts that only record holds and decisions.
     const partsChecked = execution.type === builtInTypes.workflow && worker.runsWorkflows;
@@ -130,7 +120,8 @@ export class ResultIntake {
       {
         retryAt: this.#workers.clocks.retryAt(worker, result),
         neverBegan: neverBegan(result),
-        unreadBy: handsOver ? execution.worker.incarnation : undefined,
+        unreadBy: handsOver ? (reader?.readerId ?? execution.worker.incarnation) : undefined,
+        unknownMembers,
         onDelayed,
         partsChecked,
       },
@@ -192,32 +183,4 @@ function isUnreadable({ outcome, end_cause: cause }: TaskResult__Output): boolea
  */
 function mayRelyOnNextReader({ type, toldOfNextReader }: Execution): boolean {
   return toldOfNextReader ?? type.endsWith('.failed');
-}
-
-function endOf(result: TaskResult__Output): AttemptEnd {
-  const outcome = reportedOutcomes.get(result.outcome);
-  const message =
-    outcome === undefined ? joined(`the worker reported ${nameOf(result.outcome)}`, result.message) : result.message;
-  // Workers in other languages may set the flag alone.
-  const { text, truncated } = capResult(
-    result.truncated && !isTruncated(message) ? message + sizedMark(undefined) : message,
-  );
-  return {
-    outcome: outcome ?? 'EXCEPTION',
-    message: text,
-    endCause: endCauseOf(result),
-    truncated,
-    startedAt: storableTime(result.started_at),
-  };
-}
-
-/** Returns the name of an invalid outcome, for a message. */
-function nameOf(outcome: unknown): string {
-  return outcome === 'ATTEMPT_OUTCOME_UNSPECIFIED'
-    ? 'no outcome: set the field outcome of TaskResult'
-    : `outcome ${String(outcome)}, which workers cannot report or this tracker does not know`;
-}
-
-function joined(first: string, second: string): string {
-  return second === '' ? first : `${first}; ${second}`;
 }

@@ -1,6 +1,6 @@
 import type { NodeOrder, PlacementRule, StoredRule } from '../../store/placement-rule.ts';
 import { spread } from '../../../../shared/text/text-hash.ts';
-import { nextReader } from './next-reader.ts';
+import { nextReaders } from './next-readers.ts';
 import type { NodeUsage } from './node-usage.ts';
 import type { Worker } from './worker.ts';
 
@@ -50,8 +50,9 @@ export function chooseWorker(
  */
 export function eligibleWorkers(rule: PlacementRule, workers: readonly Worker[]): readonly Worker[] {
   const fitting = workers.filter((worker) => worker.available && mayRun(rule, worker));
-  const reader = rule.unreadBy && nextReader(fitting, rule.unreadBy);
-  return reader ? [reader] : fitting;
+  if (rule.unreadBy === undefined) return fitting;
+  const allowed = workers.filter((worker) => mayRun(rule, worker));
+  return nextReaders(allowed, rule.unreadBy) ?? fitting;
 }
 
 /**

@@ -4,7 +4,7 @@ import type { Execution } from '../queue/owned-groups.ts';
 import type { PlacementRule } from '../../store/placement-rule.ts';
 import type { ReadyRow } from '../../store/queue-rows.ts';
 import { chooseWorker, claimableWorkers, mayRun } from './choose-worker.ts';
-import { nextReader } from './next-reader.ts';
+import { nextReaders } from './next-readers.ts';
 import { type EndStart, NodeUsage } from './node-usage.ts';
 import { Separation } from './separation.ts';
 import { TurnLengths } from './turn-lengths.ts';
@@ -31,6 +31,8 @@ export interface Taken {
 /** The workers of one group. They take turns at the starts. */
 export class GroupWorkers {
   readonly all = new Set<Worker>();
+  /** The workers that have said goodbye within the grace time. They may be restarting. */
+  readonly departed = new Set<Worker>();
   /** The workers that may have attempts to get again. */
   readonly resending = new Set<Worker>();
   readonly usage = new NodeUsage(this.all);
@@ -127,8 +129,13 @@ export class GroupWorkers {
   /** Returns the workers on which a job can start as soon as they have room for it. */
   candidates({ type, policy }: Demanding): readonly Worker[] {
     const placement = ruleFor(policy);
-    const able = this.#order.filter((worker) => worker.available && worker.runs(type, placement));
-    return placement === undefined ? able : claimableWorkers(placement, able, this.usage);
+    const able = this.able(type, placement);
+    return placement ? claimableWorkers(placement, able, this.usage) : able.filter(({ available }) => available);
+  }
+
+  /** Returns the workers with the code for a job, also those that are away. */
+  able(type: string, rule: PlacementRule | undefined): Worker[] {
+    return [...this.#order, ...this.departed].filter((worker) => worker.runs(type, rule));
   }
 
   #allowing(row: ReadyRow): Allows {
@@ -151,8 +158,7 @@ export class GroupWorkers {
     const placement = ruleFor(policy);
     if (placement?.resources === undefined) return [];
     const { resources: needs } = placement;
-    const able = this.#order.filter((worker) => worker.runs(type));
-    return claimableWorkers(placement, able, this.usage).filter(
+    return claimableWorkers(placement, this.able(type, placement), this.usage).filter(
       (worker) => this.usage.resources.claimAgainst(needs, worker) === undefined,
     );
   }
@@ -249,23 +255,22 @@ export class GroupWorkers {
     return this.#order.some((worker) => worker.available && worker.runs(type, rule));
   }
 
-  /** Whether another worker gets a run if that of this attempt cannot read its payload. */
+  /** Whether a run goes to another worker, or waits for one, if that of this attempt cannot read its payload. */
   hasNextReader({ type, policy, worker: { incarnation } }: Execution): boolean {
     const placement = ruleFor(policy);
-    const fitting = this.#order.filter(
-      (worker) => worker.available && worker.runs(type, placement) && mayRun(placement ?? {}, worker),
-    );
-    return nextReader(fitting, [...(placement?.unreadBy ?? []), incarnation]) !== undefined;
+    const fitting = this.able(type, placement).filter((worker) => mayRun(placement ?? {}, worker));
+    const reader = fitting.find(({ identity }) => identity.incarnation === incarnation);
+    return nextReaders(fitting, [...(placement?.unreadBy ?? []), reader?.readerId ?? incarnation]) !== undefined;
   }
 
   #choose(type: string, rule: PlacementRule, allows?: Allows): Worker | undefined {
     const inTurn = [...this.#order.slice(this.#next), ...this.#order.slice(0, this.#next)];
-    return chooseWorker(
-      rule,
-      this.selective ? inTurn.filter((worker) => worker.runs(type, rule)) : inTurn,
-      this.usage,
-      allows,
-    );
+    if (rule.unreadBy) inTurn.push(...this.departed);
+    const able =
+      this.selective || rule.unreadBy || rule.unknownMembers
+        ? inTurn.filter((worker) => worker.runs(type, rule))
+        : inTurn;
+    return chooseWorker(rule, able, this.usage, allows);
   }
 
   #find(type: string, allows?: Allows): { worker: Worker; index: number } | undefined {

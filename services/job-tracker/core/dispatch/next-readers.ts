@@ -1,27 +1,35 @@
 /*
- * Chooses who gets a run whose payload a worker could not read. During a deployment the newest process has the new code,
- * and the oldest one the old code. The choice is made anew at each dispatch, so a run never waits for a worker that has left.
+ * Chooses who gets a run whose payload a worker could not read. It fails only when all workers have tried. The order merely
+ * saves attempts: during a deployment, the processes of the other release have started later, or earlier.
  */
 import type { Worker } from './worker.ts';
 
 /** Maximum workers that try one payload in a row. It ends the search while new processes keep starting. */
-const maxReaders = 5;
+const maxReaders = 1_000;
 
 /**
- * Returns the newest worker, or else the oldest. Undefined if both have tried.
+ * Returns the workers that may try next. The list is empty while the run waits for a worker that may be restarting, and
+ * undefined if nobody is left.
  *
- * @param fitting workers that may run the job
- * @param unreadBy incarnations that could not read the payload
+ * @param fitting workers that may run the job, also those that are away
+ * @param unreadBy the workers that could not read the payload, by `readerId`
  */
-export function nextReader(fitting: readonly Worker[], unreadBy: readonly string[]): Worker | undefined {
+export function nextReaders(fitting: readonly Worker[], unreadBy: readonly string[]): readonly Worker[] | undefined {
   if (unreadBy.length >= maxReaders) return undefined;
-  const oldestFirst = fitting.toSorted(byStart);
-  return [oldestFirst.at(-1), oldestFirst[0]].find(
-    (worker) => worker !== undefined && !unreadBy.includes(worker.identity.incarnation),
-  );
+  const hasTried = new Set(unreadBy);
+  const present = fitting.filter(({ available }) => available);
+  const untried = present.filter(({ readerId }) => !hasTried.has(readerId));
+  if (untried.length === 0) {
+    const nodes = new Set(present.map(({ identity }) => identity.nodeId));
+    return fitting.some((worker) => worker.mayReturn && !nodes.has(worker.identity.nodeId)) ? [] : undefined;
+  }
+  const starts = fitting.filter(({ readerId }) => hasTried.has(readerId)).map(startOf);
+  const [first, last] = [Math.min(...starts), Math.max(...starts)];
+  const newer = untried.filter((worker) => startOf(worker) > last);
+  const older = untried.filter((worker) => startOf(worker) < first);
+  return [newer, older].find(({ length }) => length > 0) ?? untried;
 }
 
-/** A worker that gives no start time counts as older than those that do, and among its like by its first contact. */
-function byStart(a: Worker, b: Worker): number {
-  return a.startedAt - b.startedAt || a.since - b.since || (a.identity.incarnation < b.identity.incarnation ? -1 : 1);
+function startOf({ startedAt, since }: Worker): number {
+  return startedAt || since;
 }

@@ -79,8 +79,9 @@ export class WorkerDirectory {
     return this.find(identity) ?? this.#add(identity, group);
   }
 
-  /** Forgets a worker that has stopped polling and has no attempts. */
-  removePoller(worker: Worker): void {
+  /** Forgets a worker that has stopped polling and has no attempts. One that was not silent has said goodbye. */
+  removePoller(worker: Worker, wasSilent: boolean): void {
+    if (!wasSilent) this.#awaitReturn(worker);
     this.#remove(worker);
     // Jobs that wait for this node may now run elsewhere.
     this.#events.slotsChanged(worker.group);
@@ -346,6 +347,7 @@ export class WorkerDirectory {
     this.#log.info('worker.gone', fields);
     this.masters.left(worker.group, worker);
     const left = [...worker.executions];
+    this.#awaitReturn(worker);
     this.#remove(worker);
     for (const execution of left) if (!execution.finishing) this.#events.unstarted(execution);
   }
@@ -412,6 +414,21 @@ export class WorkerDirectory {
     });
     if (worker.session === undefined && left.length === 0) this.#remove(worker);
     for (const execution of left) if (!execution.finishing) this.#events.lost(execution);
+    // Jobs that only this worker might have read can end now.
+    this.#events.slotsChanged(worker.group);
+  }
+
+  /** Remembers a worker that has said goodbye for the grace time, so that jobs which nobody else can read wait for it. */
+  #awaitReturn(worker: Worker): void {
+    const workers = this.ofGroup(worker.group);
+    worker.leaving = true;
+    workers.departed.add(worker);
+    const forget = (): void => {
+      workers.departed.delete(worker);
+      this.#forgetIfEmpty(worker.group);
+      if (workers.all.size > 0) this.#events.slotsChanged(worker.group);
+    };
+    this.#clock.after(this.#settings.graceMs, forget, { unref: true });
   }
 
   #partitionOf(worker: Worker): number {
@@ -429,8 +446,12 @@ export class WorkerDirectory {
   #remove(worker: Worker): void {
     worker.endGrace();
     this.#byIncarnation.delete(worker.identity.incarnation);
-    const workers = this.ofGroup(worker.group);
-    workers.remove(worker);
-    if (workers.all.size === 0) this.#byGroup.delete(worker.group);
+    this.ofGroup(worker.group).remove(worker);
+    this.#forgetIfEmpty(worker.group);
+  }
+
+  #forgetIfEmpty(group: string): void {
+    const { all, departed } = this.ofGroup(group);
+    if (all.size + departed.size === 0) this.#byGroup.delete(group);
   }
 }

@@ -316,7 +316,7 @@ export class WorkerSession {
     let bytes = 0;
     let count = 0;
     while (count < this.#endedSteps.length && bytes < frameBytes)
-      bytes += (this.#endedSteps[count++]?.message?.length ?? 0) + taskBytes;
+      bytes += Buffer.byteLength(this.#endedSteps[count++]?.message ?? '') + taskBytes;
     return this.#endedSteps.splice(0, count);
   }
 

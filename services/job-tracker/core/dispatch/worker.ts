@@ -5,7 +5,7 @@ import { amountsOf } from '../../../../shared/job/resources.ts';
 import { isId, timeOfId } from '../../../../shared/ids.ts';
 import type { Timer } from '../../../../shared/time/clock.ts';
 import type { Execution } from '../queue/owned-groups.ts';
-import type { StoredRule } from '../../store/placement-rule.ts';
+import type { PlacementRule, StoredRule } from '../../store/placement-rule.ts';
 import type { WorkerIdentity } from '../../store/queue-rows.ts';
 import { leaseMsOf } from './polling/poll-incarnation.ts';
 import { WorkerExecutions } from './worker-executions.ts';
@@ -99,6 +99,8 @@ export class Worker {
   laterEpoch = 0;
   /** Attempts that it has listed and the store does not have. After a rewind, their numbers are given again. */
   readonly #strays = new Set<string>();
+  /** Members of payloads that its process has reported as unknown, by job type. */
+  readonly #unknownMembers = new Map<string, Set<string>>();
 
   constructor(identity: WorkerIdentity, group: string, since: number) {
     this.identity = identity;
@@ -162,7 +164,25 @@ export class Worker {
   setProcess(id: string, startedAt?: number): boolean {
     if (id === this.processId || id === '') return false;
     [this.processId, this.startedAt] = [id, startedAt ?? (isId(id) ? timeOfId(id) : 0)];
+    this.#unknownMembers.clear();
     return true;
+  }
+
+  /** Names its code. A worker that polls keeps its incarnation over a restart. */
+  get readerId(): string {
+    const { incarnation } = this.identity;
+    return this.polls ? `${incarnation} ${this.processId}` : incarnation;
+  }
+
+  /** Notes that it does not know these members of a type's payload. */
+  lacks(type: string, members: readonly string[]): void {
+    const unknown = this.#unknownMembers.getOrInsertComputed(type, () => new Set());
+    for (const member of members) unknown.add(member);
+  }
+
+  /** Whether it is stopping or away, and may be back soon. */
+  get mayReturn(): boolean {
+    return !this.drained && (this.leaving || this.grace !== undefined);
   }
 
   #offers({ types, tags, resources, kept_endings: obeysKeptEndings, journal_chunks: readsChunks }: Offer): void {
@@ -225,7 +245,8 @@ export class Worker {
   }
 
   /** Whether it has the code for a job of this type and rule. */
-  runs(type: string, rule?: StoredRule): boolean {
+  runs(type: string, rule?: StoredRule & Pick<PlacementRule, 'unknownMembers'>): boolean {
+    if (rule?.unknownMembers?.some((member) => this.#unknownMembers.get(type)?.has(member))) return false;
     // A worker without the Node.js library would pass a script or a call to its own code, and report a success.
     if (this.types.size === 0 && !this.coordinator) return this.runsWorkflows || !builtIn.has(type);
     return this.types.has(type) || (rule?.cut === true && this.cutTypes.has(type));

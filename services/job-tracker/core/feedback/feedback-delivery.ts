@@ -1,3 +1,4 @@
+import { page } from '../../store/page.ts';
 import type { LtsError } from '../../../../shared/errors/lts-error.ts';
 import type { Logger } from '../../../../shared/log/logger.ts';
 import { backoffMs } from '../../../../shared/time/backoff.ts';
@@ -368,7 +369,7 @@ export class FeedbackDelivery {
           const last = rows[rows.length - 1];
           if (last !== undefined) group.readUpTo = Math.max(group.readUpTo, last.seq);
           const fresh = group.fresh.splice(0);
-          const isFull = rows.length === readAhead;
+          const isFull = page(rows, readAhead, ({ message }) => message).full;
           // After a full page, older rows remain in the store. The fresh rows would overtake them, so they are read later.
           if (isFull) group.mayHaveMore = true;
           for (const row of isFull ? rows : [...rows, ...fresh]) this.#queue(group, row);

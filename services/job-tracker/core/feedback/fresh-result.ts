@@ -1,4 +1,5 @@
 /** Builds the owed result of a run from memory, so that it need not be read back from the store. */
+import { isLarge } from '../../../../shared/text/result-size.ts';
 import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
 import { isSchedule } from '../../../../shared/job/check-schedule.ts';
 import type { Execution } from '../queue/owned-groups.ts';
@@ -16,13 +17,13 @@ export function resultTaskOf(bytes: Buffer): string | undefined {
   }
 }
 
-/** Returns the row that the commit of this end has stored, without its place in the queue. Undefined if it is not known. */
+/** Returns the row that the commit of this end has stored, without its place in the queue. Undefined if it is not known, or too large to keep. */
 export function freshResult(
   { id, type, nodeGroup, attempt, resultTask: taskId }: Execution,
   { next, at: endedAt, end: { outcome, message } }: Pick<Finish, 'next' | 'at' | 'end'>,
   submitNodeGroup: string,
 ): FeedbackRow | undefined {
-  if (taskId === undefined || !('state' in next)) return undefined;
+  if (taskId === undefined || !('state' in next) || isLarge(message)) return undefined;
   return {
     seq: 0,
     id,

@@ -25,7 +25,7 @@ export async function mayHaveDoneWork(store: ObstacleStore, id: string): Promise
   const job = decodeJob(row.job ?? Buffer.alloc(0));
   if (row.state === 'SUCCEEDED' || row.state === 'LOST') return !job.wait;
   if (isForDeletedRun(row.endCause) || row.endCause === 'END_CAUSE_COMPLETED_DESPITE_CANCEL') return true;
-  if (await mayHaveCutHook(store, row, job)) return true;
+  if (row.endCause === 'END_CAUSE_RESULT_TOO_LARGE' || (await mayHaveCutHook(store, row, job))) return true;
   for await (const parts of partPages(store, row, failedStates)) if (await areRerunAlone(store, parts)) return true;
   // A runner may go on after its timeout.
   const hasOwnWork = async (run: InstanceRow): Promise<boolean> =>

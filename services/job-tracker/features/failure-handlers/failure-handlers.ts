@@ -233,11 +233,11 @@ export class FailureHandlers {
       ...(handler.type === '*' && { undoes: false }),
       ...(typeof handler.undoes === 'boolean' && { undoes: handler.undoes }),
     };
-    const { payload, content_type, ext_params, trace_parent, trace_state, limit_key } = job;
+    const { payload, whole_payload, content_type, ext_params, trace_parent, trace_state, limit_key } = job;
     const { node_group, handler_type: type, max_retry_times, retry_policy } = handler;
     const inputs = { [failureInput]: JSON.stringify(failure) };
     const name = { instance_id: id, task_id: `failure:${run.id}`, node_group, type };
-    const content = { payload, content_type, ext_params, inputs, trace_parent, trace_state };
+    const content = { payload, whole_payload, content_type, ext_params, inputs, trace_parent, trace_state };
     const [result = {}] = await admission.submit(
       [encodeJob({ ...name, ...content, limit_key, max_retry_times, retry_policy })],
       false,

@@ -1,4 +1,5 @@
 /* Finds the reasons for which a rerun that keeps work could build on work that was undone, or repeat work that is done. */
+import { journalPrefix } from '../../../../shared/workflow/journal.ts';
 import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
 import { journalOf } from '../../core/queue/stored-journal.ts';
 import { cutBatchPart } from './repeated-code.ts';
@@ -59,6 +60,12 @@ export async function runnerObstacles(store: ObstacleStore, row: InstanceRow): P
       'REPEATS',
       isCompletedWithoutParts(row.endCause) &&
         `the runner of run ${row.id} has completed, and would repeat its work outside of parts; retry any partly done parts by their ids instead`,
+    ),
+    obstacle(
+      'REPEATS',
+      row.endCause === 'END_CAUSE_RESULT_TOO_LARGE' &&
+        !row.runState?.checkpoint?.startsWith(journalPrefix) &&
+        `the runner of run ${row.id} has done its work, and would repeat it; only its result was too large`,
     ),
     obstacle('UNKNOWN', unconfirmedReplay(row)),
     obstacle('UNKNOWN', await cutBatchPart(store, row)),

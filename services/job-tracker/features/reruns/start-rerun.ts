@@ -171,7 +171,7 @@ function oneShotOf(
     instance_id: id,
     data_period: period,
     ...time,
-    ...(payload === undefined ? {} : { payload }),
+    ...(payload === undefined ? {} : { payload, whole_payload: false }),
   };
   if (!isSchedule(job)) return { bytes: encodeJob(changed), dueAt };
   const oneShot = Object.entries(changed).filter(([field]) => jobFieldNamed(field)?.kind !== 'timetable');

@@ -25,6 +25,8 @@ export interface InstanceColumns
   lastWorker: string | null;
   assignedAt: number | null;
   message: string | null;
+  /** The whole of a large message. Lists lack it. */
+  result?: string | null;
   endCause: number | null;
   inBackoff: number | boolean | null;
   /** A JSON object. */
@@ -56,7 +58,7 @@ export function toInstanceRow(
     retryTimes: data.retryTimes,
     lostTimes: data.lostTimes,
     worker: data.worker ?? '',
-    message: data.message ?? '',
+    message: data.result ?? data.message ?? '',
     job: data.job ?? undefined,
   };
   const endCause = endCauseOf({ end_cause: data.endCause, state });

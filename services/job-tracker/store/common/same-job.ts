@@ -25,7 +25,7 @@ export function sameJob(stored: Buffer, sent: Buffer): boolean {
 /**
  * Returns a job without the fields in which the same part may differ: its known result depends on whether the earlier
  * run is still there, several parts may add it, and workers before 0.15.0 name no root run. Any job may be
- * sent again in another trace, or by a library of another release, which may mend its texts or name its original task id.
+ * sent again in another trace, or by a library of another release, which may mend its texts, name its original task id, or set `whole_payload`.
  */
 function contentOf(bytes: Buffer): { task_id: string; parent: object | null } {
   const {
@@ -34,6 +34,7 @@ function contentOf(bytes: Buffer): { task_id: string; parent: object | null } {
     trace_parent: _trace,
     trace_state: _state,
     original_task_id: _original,
+    whole_payload: _whole,
     parent,
     ...content
   } = decodeJob(withValidText(bytes));

@@ -128,10 +128,11 @@ export const copiedTables: readonly CopiedTable[] = [
       ['signals', 'text', 'signals::jsonb'],
       ['checkpoint', 'text'],
       ['dismissal', 'text'],
+      ['result', 'text'],
     ],
     select: `SELECT e.seq, e.ended_at, uuid(i.id), e.state, e.outcome, e.truncated, e.late_outcome, e.attempts, e.retry_times, e.lost_times,
         e.worker_id, e.fence, e.assigned_at, e.started_at, e.owed, e.message, e.late_message, e.end_cause, e.unseen, e.signals, e.checkpoint,
-        e.dismissal
+        e.dismissal, e.result
       FROM ended e JOIN instance i ON i.seq = e.seq`,
   },
   {

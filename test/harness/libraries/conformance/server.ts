@@ -25,11 +25,14 @@ export class Server {
   readonly folder = mkdtempSync(join(tmpdir(), 'lts-conformance-'));
   readonly access: string | undefined;
   readonly #kind: ServerKind;
+  readonly #options: readonly string[];
   #process: ServiceProcess | undefined;
   addresses = { json: '', grpc: '', stream: '' };
   client!: JobClient;
 
-  constructor(kind: ServerKind = 'plain') {
+  /** @param options further words of the command */
+  constructor(kind: ServerKind = 'plain', options: readonly string[] = []) {
+    this.#options = options;
     this.#kind = kind;
     this.access = kind === 'tls' ? join(this.folder, 'access') : undefined;
   }
@@ -48,7 +51,7 @@ export class Server {
     words.push('--data-dir', join(this.folder, 'data'), ...(this.access ? ['--access', this.access] : []));
     if (kind === 'patient') words.push('--lost-after', '1h', '--allowed-hosts', HostName.text);
     if (kind === 'impatient') words.push('--lost-after', '5s');
-    this.#process = new ServiceProcess(words, {}, kind === 'older' ? olderRelease() : undefined);
+    this.#process = new ServiceProcess([...words, ...this.#options], {}, kind === 'older' ? olderRelease() : undefined);
     await this.#process.says('Ctrl+C');
   }
 

@@ -133,7 +133,7 @@ export class PollingWorkers {
     this.#callers.remove(worker.group);
     if (session.closed) return;
     session.end();
-    directory.removePoller(worker);
+    directory.removePoller(worker, isSilent);
     const { nodeId, incarnation } = worker.identity;
     log.info('worker.gone', { worker: nodeId, incarnation, group: worker.group, running: 0 });
   }

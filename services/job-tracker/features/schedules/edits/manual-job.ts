@@ -41,7 +41,7 @@ export async function manualJob(
     ...given,
     ...(order.isSample && { sample: true }),
     ...(otherParams ? { ext_params: params } : {}),
-    ...(payload === undefined ? {} : { payload }),
+    ...(payload === undefined ? {} : { payload, whole_payload: false }),
   });
   const job = nominal === scheduledTime ? bytes : jobFor(bytes, nominal);
   return pin ? pinnedJob(row, job, pin, directory.ofGroup(nodeGroup).all) : { job };

@@ -30,8 +30,14 @@ export function explainPlacement(
   workers: GroupWorkers,
 ): WaitCause | undefined {
   if (workers.canStart({ type, policy: { placement: rule } })) return undefined;
-  const able = [...workers.all].filter((worker) => worker.available && worker.runs(type, rule));
-  const fitting = eligibleWorkers(rule, able);
+  const all = workers.able(type, rule);
+  const able = all.filter(({ available }) => available);
+  const fitting = eligibleWorkers(rule, all);
+  if (fitting.length === 0 && rule.unreadBy && able.some((worker) => mayRun(rule, worker))) {
+    const away = named(all.filter(({ mayReturn }) => mayReturn).map(({ identity }) => identity.nodeId));
+    const message = `no connected worker can read the payload, so the job waits up to --lost-after for the return of ${away}`;
+    return { reason: 'WAIT_REASON_NODE_BUSY', message };
+  }
   if (fitting.length === 0)
     return { reason: 'WAIT_REASON_NO_NODE_FITS', message: whyNoneFits(rule, able, nodeGroup, type) };
   const { usage } = workers;

@@ -20,7 +20,7 @@ const maxSteps = 5;
  * @param explainStep explains the run of a step
  */
 export async function explainWorkflow(
-  store: WithStatus<'listByIds'>,
+  store: WithStatus<'listByIds' | 'findInstance'>,
   instance: InstanceRow,
   job: Job__Output,
   run: Pick<Execution, 'scheduledAt'>,
@@ -46,7 +46,7 @@ export async function explainWorkflow(
 
 /** Returns the steps of a workflow, and the reasons for which it waits for a person or for its limit. */
 export async function explainHolds(
-  store: WithStatus<'listByIds'>,
+  store: WithStatus<'listByIds' | 'findInstance'>,
   instance: InstanceRow,
   job: Job__Output,
 ): Promise<{ parts: StoredSteps<StepPart>['parts']; holds: string[]; limits: string[] }> {

@@ -105,6 +105,8 @@ export function explainReady(
   if (undrained.length > 0 && online.length === 0) causes.push(allBlocked(undrained));
   else if (connected.length > 0 && online.length === 0) causes.push(allDrained(instance.nodeGroup, connected));
   else if (online.length === 0) causes.push(noWorker(instance.nodeGroup, all));
+  else if (placement?.unknownMembers && workers.canRun(instance.type) && !workers.canRun(instance.type, placement))
+    causes.push(unknownMembers(instance.type, placement.unknownMembers));
   else if (!workers.canRun(instance.type, placement)) {
     const agent = placement?.cut ? undefined : agentCommand(instance, placement);
     causes.push({
@@ -137,6 +139,14 @@ function noWorker(nodeGroup: string, silent: readonly Worker[]): WaitCause {
       ? `no worker of group ${nodeGroup} is connected; start one: lts task-tracker --group ${nodeGroup} --runners <file>`
       : `${names.slice(0, 20).join(', ')} of group ${nodeGroup} ${names.length === 1 ? 'is' : 'are'} connected, but no Inventory has come: a worker answers each Owns with one, and then grants Slots`;
   return { reason: 'WAIT_REASON_NO_WORKER', message };
+}
+
+function unknownMembers(type: string, paths: readonly string[]): WaitCause {
+  const [noun, them] = paths.length === 1 ? ['member', 'it'] : ['members', 'them'];
+  return {
+    reason: 'WAIT_REASON_NO_RUNNER',
+    message: `the payload has the ${noun} ${paths.join(', ')}, which the connected workers of type ${type} would drop; start a worker that knows ${them}, or list ${them} as removed in the job type`,
+  };
 }
 
 function whyNoSlot(online: readonly Worker[]): string {

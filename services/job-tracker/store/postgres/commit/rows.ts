@@ -54,6 +54,7 @@ export const attemptEndRow = {
   outcome: 'smallint',
   end_cause: 'smallint',
   message: 'text',
+  result: 'text',
   truncated: 'boolean',
   started_at: 'bigint',
   ended_at: 'bigint',

@@ -1,4 +1,5 @@
 /** Turns each kind of transition into its row. `ord` is the position of the transition in its batch, from 1. */
+import { endedTexts } from '../../common/ended-texts.ts';
 import { endCauseCode, leftCodes, outcomeCodes, stateCodes } from '../../common/codes.ts';
 import { policyOf, policyText } from '../../common/policy-text.ts';
 import { runStateColumns } from '../../common/run-state-columns.ts';
@@ -63,6 +64,7 @@ export function handRow(t: Start | Reassign, ord: number, names: BatchNames): Ro
 
 export function endRow(t: Finish, ord: number): Row<typeof types.attemptEndRow> {
   const next = 'state' in t.next ? undefined : t.next;
+  const { message, result } = next ? { message: t.end.message, result: undefined } : endedTexts(t.end.message);
   return {
     ord,
     part: t.partition,
@@ -70,8 +72,9 @@ export function endRow(t: Finish, ord: number): Row<typeof types.attemptEndRow> 
     attempt: t.attempt,
     outcome: outcomeCodes[t.end.outcome],
     end_cause: endCauseCode(t.end.endCause) || undefined,
-    message: t.end.message,
-    truncated: t.end.truncated,
+    message,
+    result,
+    truncated: t.end.truncated || result !== undefined,
     started_at: t.end.startedAt,
     ended_at: t.at,
     final_state: 'state' in t.next ? stateCodes[t.next.state] : undefined,

@@ -52,6 +52,7 @@ CREATE TYPE own.attempt_end AS (
   outcome smallint,
   end_cause smallint,
   message text,
+  result text,
   truncated boolean,
   started_at bigint,
   ended_at bigint,

@@ -90,3 +90,6 @@ WITH old AS MATERIALIZED (
   FROM new n WHERE i.id = n.id AND n.marks IS NOT NULL
 )
 UPDATE lts.live l SET demand = coalesce(n.rule, '') || chr(31) || n.marks FROM new n WHERE l.id = n.id AND n.marks IS NOT NULL;
+
+-- A result above 64 KiB. `message` then has its beginning.
+ALTER TABLE lts.ended ADD COLUMN result text;

@@ -1,3 +1,4 @@
+import { byteLimited } from './page-bytes.ts';
 import type { GroupChoice } from '../../group-choice.ts';
 import type { FeedbackRow } from '../../log-and-feedback-rows.ts';
 import { isRunKey, taskIdOf } from '../../task-key.ts';
@@ -14,7 +15,7 @@ interface FeedbackData extends Omit<FeedbackRow, 'state' | 'outcome'> {
 /** Maximum number of owed results that are counted in a group. */
 const maxCountedResults = 100_000;
 
-const dueSelect = `SELECT * FROM ${own}due_feedback($1, $2, $3, $4, $5)`;
+const dueSelect = byteLimited(`SELECT * FROM ${own}due_feedback($1, $2, $3, $4, $5)`, 'message', 'seq');
 
 /** Reads by the index (client_id, part, …) of the queue: a page from each partition, then the first rows of all pages. */
 const listSelect = `SELECT f.owed AS seq, f.id, i.task_id AS "taskId", i.type, i.due_at AS "scheduledAt", g.name AS "nodeGroup", c.name AS "submitNodeGroup",
@@ -68,7 +69,7 @@ export class FeedbackReads {
   }
 }
 
-function feedbackRow(row: FeedbackData): FeedbackRow {
+function feedbackRow({ bytes: _before, ...row }: FeedbackData & { bytes?: number }): FeedbackRow {
   const scheduledAt = isRunKey(row.taskId) ? row.scheduledAt : 0;
   return {
     ...row,

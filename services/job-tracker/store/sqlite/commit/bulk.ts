@@ -1,3 +1,4 @@
+import { isLarge } from '../../../../../shared/text/result-size.ts';
 import type { Admit, Finish, Outcome, Placement, Start, Transition } from '../../transitions.ts';
 import { outcomeCodes, stateCodes } from '../../common/codes.ts';
 import { policyText } from '../../common/policy-text.ts';
@@ -34,7 +35,10 @@ export function bulkLength(transitions: readonly Transition[], from: number): nu
 }
 
 function isUsual(t: Transition): boolean {
-  if (t.kind === 'finish') return 'state' in t.next && t.end.outcome !== 'LOST' && !t.end.truncated && !t.end.endCause;
+  if (t.kind === 'finish') {
+    const { outcome, truncated, endCause, message } = t.end;
+    return 'state' in t.next && outcome !== 'LOST' && !truncated && !endCause && !isLarge(message);
+  }
   return (t.kind === 'admit' && t.runState === undefined) || t.kind === 'start';
 }
 

@@ -1,3 +1,4 @@
+import { endedTexts } from '../../common/ended-texts.ts';
 import { beginsBackoff } from '../../common/backoff.ts';
 import { heldUntil } from '../../schedule-store.ts';
 import type {
@@ -80,7 +81,8 @@ export function finish(w: WriterState, t: Finish): FinishOutcome {
 }
 
 function end(w: WriterState, t: Finish, facts: Facts, state: keyof typeof stateCodes): FinishOutcome {
-  const { outcome, message, startedAt, truncated } = t.end;
+  const { outcome, startedAt, truncated } = t.end;
+  const { message, result = null } = endedTexts(t.end.message);
   const owed = facts.clientId === 0 ? null : w.lastOwed + 1;
   const lost = outcome === 'LOST' ? 1 : 0;
   const ended = w.sql.endRun.run(
@@ -91,8 +93,9 @@ function end(w: WriterState, t: Finish, facts: Facts, state: keyof typeof stateC
     owed,
     startedAt,
     outcomeCodes[outcome],
-    truncated ? 1 : 0,
+    truncated || result !== null ? 1 : 0,
     endCauseCode(t.end.endCause),
+    result,
     t.seq,
     t.attempt,
   );

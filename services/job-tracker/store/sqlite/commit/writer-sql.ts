@@ -113,8 +113,8 @@ export function prepareWriterSql(db: Database): WriterSql {
        SELECT seq, attempt, fence, worker_id, assigned_at, ?, ?, ?, ?, ?, ? FROM executing WHERE seq = ? AND attempt = ? AND cancelling = 0`,
     ),
     endRun: run(
-      `INSERT INTO ended (seq, state, ended_at, attempts, retry_times, lost_times, message, owed, fence, worker_id, assigned_at, started_at, outcome, truncated, end_cause)
-       SELECT seq, ?, ?, attempt, retry_times, lost_times + ?, ?, ?, fence, worker_id, assigned_at, ?, ?, ?, ? FROM executing WHERE seq = ? AND attempt = ?`,
+      `INSERT INTO ended (seq, state, ended_at, attempts, retry_times, lost_times, message, owed, fence, worker_id, assigned_at, started_at, outcome, truncated, end_cause, result)
+       SELECT seq, ?, ?, attempt, retry_times, lost_times + ?, ?, ?, fence, worker_id, assigned_at, ?, ?, ?, ?, ? FROM executing WHERE seq = ? AND attempt = ?`,
     ),
     endWaiting: run(
       'INSERT INTO ended (seq, state, ended_at, attempts, retry_times, lost_times, message, owed, end_cause) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)',

@@ -60,3 +60,6 @@ UPDATE instance SET policy = json_insert(
   FROM placed p WHERE instance.seq = p.seq AND p.marks IS NOT NULL;
 UPDATE ready SET demand = coalesce(p.rule, '') || coalesce(char(31) || p.marks, '') FROM placed p WHERE ready.seq = p.seq;
 DROP TABLE placed;
+
+-- A result above 64 KiB. `message` then has its beginning.
+ALTER TABLE ended ADD COLUMN result TEXT;

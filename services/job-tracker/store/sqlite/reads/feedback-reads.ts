@@ -1,3 +1,4 @@
+import { page } from '../../page.ts';
 import type { Database, Statement } from 'better-sqlite3';
 import { idFromBytes } from '../../../../../shared/ids.ts';
 import { type GroupChoice, isChosen } from '../../group-choice.ts';
@@ -13,7 +14,9 @@ interface FeedbackData extends Omit<FeedbackRow, 'id' | 'state' | 'outcome' | 'd
   dead: number;
 }
 
-const select = `SELECT f.owed AS seq, i.id, i.task_id AS taskId, i.type, i.due_at AS scheduledAt, g.name AS nodeGroup, c.name AS submitNodeGroup, e.state, e.outcome, e.message,
+const select = (
+  message: string,
+): string => `SELECT f.owed AS seq, i.id, i.task_id AS taskId, i.type, i.due_at AS scheduledAt, g.name AS nodeGroup, c.name AS submitNodeGroup, e.state, e.outcome, ${message} AS message,
     e.attempts AS attempt, e.ended_at AS endedAt, f.deliveries, f.dead, f.next_at AS nextAt, f.last_error AS lastError
   FROM client_group c CROSS JOIN feedback f ON f.client_id = c.client_id CROSS JOIN instance i ON i.seq = f.seq
   CROSS JOIN ended e ON e.seq = f.seq CROSS JOIN node_group g ON g.group_id = i.group_id`;
@@ -27,9 +30,11 @@ export class FeedbackReads {
 
   constructor(db: Database) {
     this.#due = db.prepare(
-      `${select} WHERE c.name = ? AND f.dead = 0 AND f.owed > ? AND f.next_at <= ? AND g.part IN (SELECT value FROM json_each(?)) ORDER BY f.owed LIMIT ?`,
+      `${select('coalesce(e.result, e.message)')} WHERE c.name = ? AND f.dead = 0 AND f.owed > ? AND f.next_at <= ? AND g.part IN (SELECT value FROM json_each(?)) ORDER BY f.owed LIMIT ?`,
     );
-    this.#ofGroup = db.prepare(`${select} WHERE c.name = ? AND f.dead = ? AND f.owed > ? ORDER BY f.owed LIMIT ?`);
+    this.#ofGroup = db.prepare(
+      `${select('e.message')} WHERE c.name = ? AND f.dead = ? AND f.owed > ? ORDER BY f.owed LIMIT ?`,
+    );
     this.#counts = db.prepare(
       `SELECT c.name AS submitNodeGroup, count(*) AS owed, sum(f.dead) AS dead FROM feedback f JOIN client_group c USING (client_id)
        GROUP BY f.client_id ORDER BY c.name`,
@@ -48,7 +53,8 @@ export class FeedbackReads {
     now: number,
     limit: number,
   ): FeedbackRow[] {
-    return this.#due.all(submitNodeGroup, afterSeq, now, JSON.stringify(partitions), limit).map(feedbackRow);
+    const due = this.#due.iterate(submitNodeGroup, afterSeq, now, JSON.stringify(partitions), limit);
+    return page(due, limit, ({ message }) => message).rows.map(feedbackRow);
   }
 
   /** Lists owed results, dead ones first, then oldest first. */

@@ -71,7 +71,7 @@ const joins = `JOIN node_group g ON g.group_id = i.group_id
 /** Rows with a higher answer are ignored duplicates and schedules, not instances. */
 const isInstance = `i.answer < ${answers.duplicate}`;
 
-const oneSelect = `SELECT ${columns}, i.job, s.is_asleep AS isAsleep, coalesce(s.signals, e.signals) AS signals,
+const oneSelect = `SELECT ${columns}, e.result, i.job, s.is_asleep AS isAsleep, coalesce(s.signals, e.signals) AS signals,
   coalesce(s.checkpoint, e.checkpoint) AS checkpoint, coalesce(s.unseen, e.unseen) AS unseen, s.signal_times AS signalTimes
   FROM instance i ${joins} LEFT JOIN run_state s ON s.seq = i.seq`;
 

@@ -10,7 +10,7 @@ SET max_parallel_workers_per_gather = 0 AS $$
 DECLARE
   v_client CONSTANT int := (SELECT client_id FROM lts.client_group WHERE name = p_client);
 BEGIN
-  RETURN QUERY SELECT f.owed, f.id, i.task_id, i.due_at, g.name, p_client, e.state, e.outcome, e.message, e.attempts, e.ended_at, f.deliveries, f.dead, f.next_at, f.last_error, i.type
+  RETURN QUERY SELECT f.owed, f.id, i.task_id, i.due_at, g.name, p_client, e.state, e.outcome, coalesce(e.result, e.message), e.attempts, e.ended_at, f.deliveries, f.dead, f.next_at, f.last_error, i.type
     FROM (
         SELECT q.* FROM unnest(p_parts) p (part) CROSS JOIN LATERAL (
           SELECT * FROM lts.feedback WHERE client_id = v_client AND feedback.part = p.part AND dead = false AND owed > p_after AND next_at <= p_now

@@ -15,7 +15,7 @@ BEGIN
       coalesce(l.due_at, i.due_at), i.due_at, coalesce(e.ended_at, 0), coalesce(e.state, l.state, 0), coalesce(e.attempts, l.attempts, 0),
       coalesce(e.retry_times, l.retry_times, 0), coalesce(e.lost_times, l.lost_times, 0), k.node_id, coalesce(e.assigned_at, l.assigned_at),
       coalesce(k.node_id, (SELECT node_id FROM lts.worker WHERE worker_id = e.worker_id AND e.outcome IS NOT NULL)),
-      coalesce(e.message, (SELECT a.message FROM lts.attempt a WHERE a.id = i.id ORDER BY a.attempt DESC LIMIT 1)),
+      coalesce(e.result, e.message, (SELECT a.message FROM lts.attempt a WHERE a.id = i.id ORDER BY a.attempt DESC LIMIT 1)),
       CASE WHEN p_is_whole OR e.id IS NOT NULL THEN i.job END, s.*,
       CASE WHEN l.attempts > 0 THEN (SELECT a.end_cause FROM lts.attempt a WHERE a.id = i.id ORDER BY a.attempt DESC LIMIT 1) ELSE e.end_cause END,
       l.in_backoff AND l.state = ${WAITING} AND l.due_at < own.end_of_time(), e.dismissal
