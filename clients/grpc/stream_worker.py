@@ -83,14 +83,14 @@ class Worker:
     def finish(self, work: asyncio.Task, result: pb.TaskResult) -> None:
         if not work.cancelled():
             result.outcome = runs.ATTEMPT_OUTCOME_EXCEPTION if work.exception() else runs.ATTEMPT_OUTCOME_SUCCESS
-            result.message = (repr(work.exception()) if work.exception() else str(work.result()))[:16_000]
+            result.result = (repr(work.exception()) if work.exception() else str(work.result()))[:1_048_577]
         result.ended_at = int(time.time() * 1000)
         self.report()
 
-    def report(self) -> None:  # Sends results, one frame at a time, and the total of tasks that this stream may bring.
+    def report(self) -> None:  # Sends results, one at a time, and the total of tasks that this stream may bring.
         if self.owns and not self.unacked and (ended := self.held.keys() - self.running.keys()):
-            self.unacked, self.sequence = ended, self.sequence + 1
-            self.outbox.put_nowait({'results': pb.Results(sequence=self.sequence, results=map(self.held.get, ended))})
+            self.unacked, self.sequence = {key := min(ended)}, self.sequence + 1
+            self.outbox.put_nowait({'results': pb.Results(sequence=self.sequence, results=[self.held[key]])})
         if self.owns:
             free = self.hello.work_threads - len(self.running)
             self.outbox.put_nowait({'slots': pb.Slots(granted=self.received + free, leaving=self.leaving.is_set())})

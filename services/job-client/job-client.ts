@@ -273,7 +273,7 @@ export class JobClient {
 
   /**
    * Waits like `run` for a job that was submitted before. Throws INSTANCE_NOT_FOUND. For the reply to the submit of a
-   * typed job, the run has its typed `result`; reading that throws INVALID_ARGUMENT if it was truncated.
+   * typed job, the run has its typed `result`; reading that throws INVALID_ARGUMENT if it does not fit.
    */
   wait<Result>(
     run: SubmittedTypedJob<Result>,

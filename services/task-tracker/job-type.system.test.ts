@@ -32,6 +32,7 @@ describe('the jobs of a type', () => {
       execution_timeout: 120_000,
       priority: 3,
       same_type_only: true,
+      whole_payload: true,
       ...jsonJob('{"order":12}'),
     });
   });

@@ -20,9 +20,9 @@ describe('capText', () => {
 
   it('names the size of a truncated result, which stays as it is when it is passed on', () => {
     const { text } = capResult('€'.repeat(30_000));
-    expect([isTruncated(text), truncationOf(text)]).toEqual([true, 'has 90000 bytes and was truncated at 64 KiB']);
+    expect([isTruncated(text), truncationOf(text)]).toEqual([true, 'has 90000 bytes and was truncated']);
     expect(capResult(text).text).toBe(text);
-    expect(truncationOf(capText('x'.repeat(70_000)).text)).toBe('was truncated at 64 KiB');
+    expect(truncationOf(capText('x'.repeat(70_000)).text)).toBe('was truncated');
   });
 
   it('replaces NUL and lone surrogates', () => {

@@ -77,7 +77,7 @@ describe('planSteps', () => {
     expect(states(chain(false), { a: failed }, {}, { succeeded_steps: ['b'] })).toMatchObject({ b: 'SKIPPED' });
   });
 
-  it('fails only the steps that need a truncated result, or get too many', () => {
+  it('fails only the steps that need a truncated result', () => {
     const cut = { end: 'SUCCEEDED', result: capResult('x'.repeat(70_000)).text } as const;
     const steps = [
       step('a'),
@@ -98,8 +98,7 @@ describe('planSteps', () => {
     const names = Array.from({ length: 18 }, (_, i) => `s${i}`);
     const large = new Map(names.map((name) => [name, { ...succeeded, result: 'é'.repeat(30_000) }]));
     const plan = planSteps({ steps: [...names.map((name) => step(name)), step('sum', names), step('other')] }, large);
-    expect([plan.failures, plan.states.get('other')]).toEqual([['sum'], 'READY']);
-    expect(plan.ends.get('sum')?.result).toContain('have 1080000 bytes');
+    expect([plan.failures, plan.states.get('sum')]).toEqual([[], 'READY']);
   });
 
   it.each([

@@ -54,7 +54,7 @@ it('a signal stays unseen if a part fails the run before its runner wakes on ano
 it.each([
   { cause: 'a signal', signal: 'paid', result: 'billed' },
   { cause: 'a result that JSON doubles', result: '"\n'.repeat(30_000) },
-  { cause: 'a result over the limit', result: 'x'.repeat(70_000) },
+  { cause: 'the largest result', result: 'x'.repeat(1_048_576) },
   { cause: 'many attempts', sleeps: 20, result: 'x'.repeat(60_000) },
 ])('a deployment calls no runner again that has returned, with $cause', async ({ signal, sleeps = 0, result }) => {
   const stage = await Stage.start();
@@ -75,8 +75,8 @@ it.each([
   await stage.startWorker('a', () => ({ runners: { bill, mail: () => undefined } }));
   await stage.advance(minuteMs);
   const { state, truncated, message } = await stage.during(stage.client.get(run));
-  expect([bills, state, truncated]).toEqual([1, 'INSTANCE_STATE_SUCCEEDED', result.length > 65_536]);
-  expect(message.slice(0, 65_000)).toBe(result.slice(0, 65_000));
+  expect([bills, state, truncated]).toEqual([1, 'INSTANCE_STATE_SUCCEEDED', false]);
+  expect(message === result).toBe(true);
 });
 
 it('a stopping worker waits with its result for a tracker that restarts', async () => {

@@ -67,11 +67,10 @@ describe('what a runner returns', () => {
     },
   );
 
-  it('is cut at 64 KiB', () => {
+  it('stays whole above 64 KiB', () => {
     const settled = run();
     settleReturned(settled, 'x'.repeat(70_000));
-    expect(settled.truncated).toBe(true);
-    expect(Buffer.byteLength(settled.message)).toBeLessThanOrEqual(65_536);
+    expect([settled.truncated, settled.message.length]).toEqual([false, 70_000]);
   });
 });
 

@@ -34,7 +34,7 @@ export async function payloadOf<Output>(
   let problem: string | undefined;
   for (const input of readingsOf(context, checker.type)) {
     const checked = await checker.validate(input);
-    if (isWhole) {
+    if (isWhole && typeof input === 'object') {
       const lost = checked.issues
         ? unreadMembers(checker, input)
         : droppedMembers(checker, checked.restored ?? input, checked.value);

@@ -9,6 +9,31 @@ export function results(fixture: () => StoreFixture): void {
   const owing = (taskId: string, values = {}) =>
     admit({ taskId, needFeedback: true, submitNodeGroup: 'clients', ...values });
 
+  it('keeps a large result whole until it is erased, and lists only its beginning', async () => {
+    const open = await opened();
+    const { status } = open.store;
+    const jobs = ['a', 'b', 'c'].map((taskId) => owing(taskId));
+    const message = '日'.repeat(349_525);
+    const end = { outcome: 'SUCCESS', message, truncated: false, startedAt: 0 } as const;
+    for (const job of jobs) await open.one(finish(await open.running(job), { end }));
+    const ids = jobs.map(({ id }) => id);
+    const [id = ''] = ids;
+    const delivered = await open.store.readFeedback('clients', allPartitions, 0, t0 + 9, 10);
+    const whole = [await status.findInstance({ id }), ...(await status.findInstances(ids)), ...delivered];
+    expect(whole.map((row) => row?.message === message)).toEqual([true, true, true, true, true]);
+    const { rows } = await status.listInstances({
+      nodeGroup: 'group',
+      taskId: '',
+      states: [],
+      before: undefined,
+      limit: 10,
+    });
+    const preview: unknown = expect.stringMatching(/^日{300,341} \(of 1048575 bytes\)… \[truncated\]$/);
+    expect(rows.map((row) => row.message)).toEqual([preview, preview, preview]);
+    await open.store.erase([id]);
+    expect((await status.findInstance({ id }))?.message).toBe('');
+  });
+
   it('returns owed results in the order in which the runs ended, with their receivers', async () => {
     const open = await opened();
     const [first, second] = [owing('first'), owing('second')];

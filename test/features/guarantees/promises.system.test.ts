@@ -213,22 +213,27 @@ describe.each(storesFor('sqlite'))('every kind of job, on %s,', (store) => {
     );
   });
 
-  it('has a mark on a result that is too large, which no step takes as its input', async () => {
+  it('keeps a large result whole, and gives no step the beginning of a cut output', async () => {
     await expectOfEach(
       cellsOf('large result'),
       async (cell) => {
         const { task, job, reducing } = cell;
-        onLast(cell, (visit) => visit.succeed('x'.repeat(100_000)));
+        const result = 'x'.repeat(100_000);
+        onLast(cell, (visit) => visit.succeed(result));
         const run = await suite.run(task, { ...job, ...reducing, need_feedback: true });
         const delivered = await eventually(() => suite.results.find(({ task_id: id }) => id === task));
         const steps = [
           { name: 'large', job: { ...job, ...reducing } },
           { name: 'user', job: { type: 'work' }, after: 'large', input: 'large' },
         ];
-        const { message } = await suite.run(task, { workflow: { steps } });
-        return [stateOf(run), run.truncated, delivered.truncated, message];
+        const flow = await suite.run(task, { workflow: { steps } });
+        const areWhole = [run, delivered].map(({ message, truncated }) => !truncated && message.includes(result));
+        return [stateOf(run), ...areWhole, stateOf(flow) === 'FAILED' ? flow.message : stateOf(flow)];
       },
-      () => ['SUCCEEDED', true, true, expect.stringMatching(/^1 of 2 steps failed\nuser: .* has 1000\d\d bytes/)],
+      ({ job }) =>
+        (job.script ?? job.web_call ?? job.grpc_call)
+          ? ['SUCCEEDED', false, false, expect.stringMatching(/^1 of 2 steps failed\nuser: .* has 1000\d\d bytes/)]
+          : ['SUCCEEDED', true, true, 'SUCCEEDED'],
     );
   });
 

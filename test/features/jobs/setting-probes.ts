@@ -88,10 +88,11 @@ export const probes: readonly Probe[] = [
   })),
 ];
 
-/** Fields that only say which job it is. */
+/** Fields that only say which job it is, or who has made it. */
 export const names: readonly JobFieldName[] = [
   'task_id',
   'original_task_id',
+  'whole_payload',
   'node_group',
   'instance_id',
   'trace_parent',

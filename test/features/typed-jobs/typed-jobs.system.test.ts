@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { describe, expect, expectTypeOf, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, expectTypeOf, it } from 'vitest';
 import { z } from 'zod';
 import { type JobOptions, jobType } from '../../../services/task-tracker/job-type.ts';
 import { DoNotRetry, RetryLater } from '../../../services/task-tracker/index.ts';
@@ -136,19 +136,16 @@ it.each<[string, number, z.ZodType, unknown]>([
   ['wrapped', 0, z.object({ n: z.bigint().transform((n) => () => n) }), { n: 5n }],
   ['stripped', 0, z.object({}), { at: new Date(5), n: 5n }],
   ['text', 0, z.object({ at: z.string() }), { at: new Date(5) }],
-])('warns only of a Date that would arrive as another value: %s', (type, count, payload, value) => {
-  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
-  onTestFinished(() => warn.mockRestore());
-  jobType({ type, node_group, payload }).job(value);
-  const warning: unknown = expect.stringContaining(`payload.at of ${type} has a Date`);
-  expect(warn.mock.calls.map(([text]) => text)).toEqual(Array.from({ length: count }, () => warning));
+])('refuses only a Date that would arrive as another value: %s', (type, count, payload, value) => {
+  const make = (): unknown => jobType({ type, node_group, payload }).job(value);
+  if (count > 0) expect(make).toThrow('payload.at is a Date that would arrive as');
+  else expect(make()).toMatchObject({ type });
 });
 
-it('logs a BigInt of a result that would arrive as another value', async () => {
+it('fails for a BigInt of a result that would arrive as another value', async () => {
   const sum = jobType({ type: 'sum', node_group, result: z.object({ cents: z.bigint().catch(0n) }) });
   const { client } = (await scene(() => sum.runner(() => ({ cents: 500n })))).lts;
-  const run = await client.run(sum.job({}));
-  expect(JSON.stringify(await client.logs(run))).toContain('result.cents would arrive as another value');
+  await expect(client.run(sum.job({}))).rejects.toThrow('result.cents is a BigInt that would arrive as another value');
 });
 
 it('a typed result keeps its type, and is never cut or wrong', async () => {
@@ -163,7 +160,7 @@ it('a typed result keeps its type, and is never cut or wrong', async () => {
     '"12"',
     12,
   ]);
-  await expect(client.run(echo.job('x'.repeat(70_000)))).rejects.toThrow('truncated');
+  expect((await client.run(echo.job('x'.repeat(70_000)))).result).toHaveLength(70_000);
   await expect(client.run(echo.job([]))).rejects.toThrow(
     'FAILED: the runner has returned, but the result does not fit',
   );
@@ -198,11 +195,12 @@ it('a Date and a BigInt arrive as the schema says, and texts that look like them
 it('wait keeps the type of the result, and fails for an unreadable one only when that is read', async () => {
   const text = jobType({ type: 'text', node_group, payload: z.number(), result: z.object({ text: z.string() }) });
   const { client } = (await scene(() => text.runner((length) => ({ text: 'x'.repeat(length) })))).lts;
+  const changed = jobType({ type: 'text', node_group, payload: z.number(), result: z.object({ text: z.never() }) });
   const submitted = await client.submit(text.job(2));
   const { result } = await client.wait(submitted);
   expectTypeOf(result).toEqualTypeOf<{ text: string }>();
   const many = await Promise.all(
-    (await client.submitMany([text.job(1), text.job(70_000)])).map((each) => client.wait(each)),
+    (await client.submitMany([text.job(1), changed.job(1)])).map((each) => client.wait(each)),
   );
   expect([result, many[0]?.result]).toEqual([{ text: 'xx' }, { text: 'x' }]);
   expect(() => many[1]?.result).toThrow(/cannot be read/);

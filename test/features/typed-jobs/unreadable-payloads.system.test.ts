@@ -69,20 +69,20 @@ function mailOf(kinds: string[]): ReturnType<typeof jobType<string, string>> {
   return jobType<string, string>({ type: 'mail', node_group: 'shop', payload: z.enum(kinds) });
 }
 
-it('goes to the newest worker, then to the oldest, and then fails at once without a retry', async () => {
+it('goes to each other worker, whenever that has started, and then fails at once without a retry', async () => {
   const shop = await Shop.open();
   await shop.start('oldest', ['fax']);
   await shop.start('second', ['letter']);
-  await shop.start('third', ['letter']);
+  await shop.start('third', ['card']);
   await shop.start('newest', ['chat']);
   await shop.submit('chat', 'second', { on_worker_loss: 'FAIL' });
   await shop.submit('fax', 'second');
   await shop.submit('pigeon', 'second', { max_retry_times: 5 });
   await shop.submit('letter', 'second');
-  expect(shop.effects).toEqual(['newest chat', 'oldest fax', 'second letter']);
-  expect(await shop.story('chat')).toBe('SUCCEEDED after 0 retries on second newest');
-  expect(await shop.story('fax')).toBe('SUCCEEDED after 0 retries on second newest oldest');
-  expect(await shop.story('pigeon')).toBe('FAILED after 0 retries on second newest oldest');
+  await shop.submit('card', 'oldest');
+  expect(shop.effects).toEqual(['newest chat', 'oldest fax', 'second letter', 'third card']);
+  expect(await shop.story('chat')).toMatch(/^SUCCEEDED after 0 retries on second (third )?newest$/);
+  expect(await shop.story('pigeon')).toMatch(/^FAILED after 0 retries on second( (oldest|third|newest)){3}$/);
   expect(await shop.story('letter')).toBe('SUCCEEDED after 0 retries on second');
 });
 
@@ -113,30 +113,54 @@ it('waits for a slot of the newest worker, through a restart, and keeps its plac
   expect(shop.effects).toEqual(['old card', 'new slow', 'new chat', 'old letter']);
 });
 
-it('ends if the newest worker leaves meanwhile', async () => {
+it('ends if the only other worker leaves, and stays away', async () => {
   const shop = await Shop.open();
   await shop.start('old', ['letter']);
   const newest = await shop.start('new', ['slow', 'chat'], { workThreads: 1 });
   await shop.submit('slow', 'new');
   await shop.submit('chat', 'old');
   await shop.stage.stop(newest);
+  await shop.stage.advance(3 * minuteMs);
   expect(await shop.story('chat')).toBe('FAILED after 0 retries on old old');
 });
 
-it('ends although new workers keep starting', async () => {
+it.each(['stop', 'kill'] as const)('waits for a worker that restarts after a %s', async (how) => {
   const shop = await Shop.open();
-  const slowSchema = (host: Host): z.ZodType<string> => z.string().refine(async () => !(await host.spend(minuteMs)));
-  const start = (nodeId: string): Promise<unknown> =>
-    shop.startWith(nodeId, (host) =>
-      jobType({ type: 'mail', node_group: 'shop', payload: slowSchema(host) }).runner(() => undefined),
-    );
-  await start('a');
-  await shop.submit('chat', 'a');
-  for (const nodeId of 'bcdefg') {
-    await start(nodeId);
-    await shop.stage.advance(minuteMs);
-  }
-  expect(await shop.story('chat')).toBe('FAILED after 0 retries on a b c d e');
+  await shop.start('old', ['letter']);
+  const canary = await shop.start('canary', ['chat']);
+  const submit = async (): Promise<void> => {
+    await shop.submit('chat', 'old');
+    await shop.stage.advance(5_000);
+    expect(await shop.story('chat')).toBe('READY after 0 retries on old');
+    await shop.start('successor', ['chat']);
+    await shop.stage.settle();
+  };
+  if (how === 'kill') await shop.stage.kill(canary, submit);
+  else await shop.stage.stop(canary).then(submit);
+  expect(shop.effects).toEqual(['successor chat']);
+});
+
+it('a backlog with a new member costs each old worker few attempts, and all new workers share it', async () => {
+  const shop = await Shop.open();
+  const purgeOf = (payload: z.ZodType) => jobType({ type: 'purge', node_group: 'shop', payload });
+  const [old, added] = [purgeOf(z.object({})), purgeOf(z.object({ dry_run: z.boolean() }))];
+  const start = (nodeId: string, purge: typeof old): Promise<PlayedWorker> =>
+    shop.startWith(nodeId, (host) => purge.runner(() => host.spend(1_000).then(() => shop.effects.push(nodeId))), {
+      workThreads: 1,
+    });
+  for (const nodeId of ['a', 'b', 'c']) await start(nodeId, old);
+  const { client } = shop.stage;
+  await shop.stage.during(client.submitMany(Array.from({ length: 20 }, () => added.job({ dry_run: true }))));
+  await shop.stage.advance(5 * minuteMs);
+  const { instances } = await shop.stage.during(client.list({ node_group: 'shop' }));
+  expect(instances.reduce((sum, { attempt }) => sum + attempt, 0)).toBeLessThanOrEqual(20 + 3);
+  const admin = openClient(Client, shop.stage.address);
+  const call = { name: 'AlertService/ListProblems', request: {} } as const;
+  const problems = await shop.stage.during(answerOf((answer) => startCall(admin, call, Infinity, answer)));
+  expect(JSON.stringify(problems)).toMatch(/WAIT_REASON_NO_RUNNER.*member dry_run, .* knows it, .* as removed/);
+  for (const nodeId of ['x', 'y']) await start(nodeId, added);
+  await shop.stage.advance(minuteMs);
+  expect([shop.effects.length, new Set(shop.effects)]).toEqual([20, new Set(['x', 'y'])]);
 });
 
 it('a sleeping durable run goes on with the old release, however often it wakes on the new one', async () => {

@@ -184,7 +184,7 @@ describe.concurrent('the bridge', () => {
     await xxl.logWith(id, 'more than 8 MiB');
     expect((await run.end(200, 'x'.repeat(17 * 1024 * 1024))).code).toBe(500);
     await run.end(200, 'x'.repeat(100_000));
-    expect((await xxl.ended(id)).message).toMatch(/\(of 100000 bytes\)… \[truncated\]$/);
+    expect((await xxl.ended(id)).message).toHaveLength(100_000);
   });
 
   it('keeps apps with their own tokens apart', async () => {

@@ -1,3 +1,4 @@
+import { page } from '../../../services/job-tracker/store/page.ts';
 import { withGap } from './log-gap.ts';
 import { runPhaseOf } from '../../../services/job-tracker/store/common/run-phase.ts';
 import { LtsError } from '../../../shared/errors/lts-error.ts';
@@ -375,15 +376,14 @@ export class MemoryDatabase {
     now: number,
     limit: number,
   ): FeedbackRow[] {
-    return this.owed(submitNodeGroup)
-      .filter(
-        (row) =>
-          !row.dead &&
-          row.seq > afterSeq &&
-          row.nextAt <= now &&
-          partitions.includes(this.tables.groups.get(row.nodeGroup)?.partition ?? -1),
-      )
-      .slice(0, limit);
+    const due = this.owed(submitNodeGroup).filter(
+      (row) =>
+        !row.dead &&
+        row.seq > afterSeq &&
+        row.nextAt <= now &&
+        partitions.includes(this.tables.groups.get(row.nodeGroup)?.partition ?? -1),
+    );
+    return page(due, limit, ({ message }) => message).rows;
   }
 
   /** Returns copies of the results that are owed to the group, oldest first. An empty name means all groups. */

@@ -1,3 +1,4 @@
+import { stepOfPart } from '../../../../shared/workflow/changed-steps.ts';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
@@ -30,10 +31,23 @@ import { shownTaskId } from '../../../../shared/job/names/shown-task-id.ts';
 
 /** Maximum pages of parts. Long results can fill a page before its row limit. */
 const maxPartPages = 4;
+/** Maximum results that are read one by one, because a list has only their beginning. */
+const maxLargeResults = 8;
 /** Maximum failures shown in full. Further ones appear only in the drawing. */
 const maxShownFailures = 5;
 /** Maximum waits shown in full. Further ones have their cards on the pages of their runs. */
 const maxShownWaits = 10;
+
+/** Whether the state of another step depends on the result of this one. */
+function isNeeded(run: Run, part: Run): boolean {
+  const name = stepOfPart(part.job?.task_id ?? '');
+  return (run.job?.workflow?.steps ?? []).some(
+    ({ input, for_each: each, after = [] }) =>
+      input === name ||
+      each?.step === name ||
+      after.some(({ step, conditions }) => step === name && conditions?.length),
+  );
+}
 
 /** Watches the parts of a workflow run and derives the states of its steps. */
 function useKnownSteps(run: Run): { watched: Watched<unknown>; known: KnownSteps; isComplete: boolean } {
@@ -46,6 +60,15 @@ function useKnownSteps(run: Run): { watched: Watched<unknown>; known: KnownSteps
     const further = useWatch('AdminService/ListInstances', next ? { ...request, page_token: next } : undefined);
     parts.push(...(further.data?.instances ?? []));
     next = next && further.data?.next_page_token;
+  }
+  const large = parts.filter((part) => part.truncated && stateOf(part) === 'SUCCEEDED' && isNeeded(run, part));
+  for (let at = 0; at < maxLargeResults; at++) {
+    const part = large[at];
+    const whole = useWatch(
+      'AdminService/GetInstance',
+      part && { instance_id: part.instance_id ?? '', without_payload: true },
+    );
+    if (part) parts[parts.indexOf(part)] = { ...part, message: whole.data?.instance?.message ?? '' };
   }
   // A proxy has no parts. Its step is a job of another group.
   const step = first.data && parts.length === 0 ? onlyStepElsewhere((run.job ?? {}) as Job) : undefined;

@@ -159,7 +159,7 @@ function resultOf(request: EndTaskRequest__Output, held: HeldAttempt | undefined
   };
   const isOwnEnd = outcome === 'ATTEMPT_OUTCOME_SUCCESS' || outcome === 'ATTEMPT_OUTCOME_FAILED';
   if (held?.lease.knowsTimeout !== true || held.execution.cancelling || isOwnEnd) return result;
-  const text = [timedOut(held.execution.policy.timeoutMs), message].filter(Boolean).join('; ');
+  const text = [timedOut(held.execution.policy.timeoutMs), request.result ?? message].filter(Boolean).join('; ');
   const { result: _kept, ...timedOutResult } = result;
   return { ...timedOutResult, outcome: 'ATTEMPT_OUTCOME_EXCEPTION', message: text, end_cause: 'END_CAUSE_TIMED_OUT' };
 }

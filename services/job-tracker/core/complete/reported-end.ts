@@ -1,7 +1,7 @@
 /** Reads the end of an attempt from the result that its worker has sent. */
 import type { TaskResult__Output } from '../../../../shared/grpc/generated/lts/v1/TaskResult.ts';
 import { endCauseOf, unknownMembersMessage } from '../../../../shared/job/ends/end-cause.ts';
-import { capResult, capText } from '../../../../shared/text/cap-text.ts';
+import { capResult, capText, maxTextBytes } from '../../../../shared/text/cap-text.ts';
 import { maxCarriedBytes, oversizedBytes, tooLargeMessage } from '../../../../shared/text/result-size.ts';
 import { isTruncated, sizedMark } from '../../../../shared/text/truncated.ts';
 import type { AttemptOutcome } from '../../store/instance-state.ts';
@@ -27,11 +27,10 @@ export function endOf(result: TaskResult__Output): AttemptEnd {
     const endCause = 'END_CAUSE_RESULT_TOO_LARGE';
     return { outcome: 'FAILED', message: tooLargeMessage(bytes), endCause, truncated: false, startedAt };
   }
-  const { text, truncated } =
-    outcome !== undefined && result.result !== undefined
-      ? capResult(result.result, maxCarriedBytes)
-      : capResult(messageOf(result, outcome));
-  return { outcome: outcome ?? 'EXCEPTION', message: text, endCause: endCauseOf(result), truncated, startedAt };
+  const endCause = endCauseOf(result);
+  const isWhole = result.result !== undefined && (outcome === 'SUCCESS' || endCause === 'END_CAUSE_OUTCOME_KEPT');
+  const { text, truncated } = capResult(messageOf(result, outcome), isWhole ? maxCarriedBytes : maxTextBytes);
+  return { outcome: outcome ?? 'EXCEPTION', message: text, endCause, truncated, startedAt };
 }
 
 /** Returns the paths of the members for which the worker has refused the payload. Undefined for any other result. */
@@ -43,8 +42,8 @@ export function unknownMembersOf({ outcome, end_cause: cause, message }: TaskRes
 function messageOf(result: TaskResult__Output, outcome: AttemptOutcome | undefined): string {
   const members = unknownMembersOf(result);
   if (members !== undefined) return unknownMembersMessage(members);
-  const message =
-    outcome === undefined ? joined(`the worker reported ${nameOf(result.outcome)}`, result.message) : result.message;
+  const sent = result.result ?? result.message;
+  const message = outcome === undefined ? joined(`the worker reported ${nameOf(result.outcome)}`, sent) : sent;
   // Workers in other languages may set the flag alone.
   return result.truncated && !isTruncated(message) ? message + sizedMark(undefined) : message;
 }

@@ -84,15 +84,6 @@ export const runnerCases: readonly Case[] = [
     play: async (stage) => expect(await stage.run('saves', { do: 'save', text })).toBe(`SUCCEEDED: ${text}`),
   },
   {
-    name: 'a step is warned of a truncated input',
-    needs: ['logs'],
-    play: async (stage) => {
-      await stage.run('cut-input', good, { inputs: { list: `1 2${sizedMark(70_000)}` } });
-      await stage.until(async () => (await stage.client.logs(stage.nameOf('cut-input'))).length > 0);
-      expect((await stage.client.logs(stage.nameOf('cut-input')))[0]?.text).toMatch(/step list .* truncated/);
-    },
-  },
-  {
     name: 'a step fails only if it reads a truncated result',
     needs: ['inputs'],
     play: async (stage) => {
