@@ -34,7 +34,7 @@ export class LargeResults {
       const known = this.#byRunId.get(step.instance_id);
       const isSettled = known !== undefined || !step.truncated || this.#bytesLeft < 0;
       const message = isSettled ? (known ?? step.message) : this.keep(await withWholeResult(calls, signal, step));
-      steps.push(message === step.message ? step : { ...step, message });
+      steps.push({ ...step, message });
     }
     return steps;
   }

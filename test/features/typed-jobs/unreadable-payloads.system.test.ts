@@ -120,7 +120,7 @@ it('ends if the only other worker leaves, and stays away', async () => {
   await shop.submit('slow', 'new');
   await shop.submit('chat', 'old');
   await shop.stage.stop(newest);
-  await shop.stage.advance(3 * minuteMs);
+  await shop.stage.advance(12 * minuteMs);
   expect(await shop.story('chat')).toBe('FAILED after 0 retries on old old');
 });
 
@@ -252,7 +252,7 @@ it.each([false, true])('onFailure gets the raw payload if the other worker leave
   await shop.stage.advance(10_000);
   await shop.stage.stop(readers[0] === 'first' ? second : first);
   if (restarts) await shop.stage.restartTracker();
-  await shop.stage.advance(10 * minuteMs);
+  await shop.stage.advance(15 * minuteMs);
   expect(shop.effects).toEqual(['page pigeon']);
   expect(readers).toEqual([readers[0], readers[0]]);
 });

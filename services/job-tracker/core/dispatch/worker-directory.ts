@@ -17,8 +17,8 @@ import type { WorkerSession } from './worker-session.ts';
 /** Interval between inventory requests to a working worker, in milliseconds. */
 const inventoryIntervalMs = 60_000;
 
-/** Time for the return of a worker on a test scheduler, whose grace time never ends. It is the default of `--lost-after`. */
-const playedReturnMs = 15_000;
+/** Longest wait for a worker that has said goodbye. The grace time of a test scheduler never ends. */
+const maxReturnMs = 10 * 60_000;
 
 /**
  * The workers of the owned groups, and the protocol of their sessions.
@@ -431,8 +431,7 @@ export class WorkerDirectory {
       this.#forgetIfEmpty(worker.group);
       if (workers.all.size > 0) this.#events.slotsChanged(worker.group);
     };
-    if (this.#clock.test) this.#clock.after(playedReturnMs, forget, { exact: true });
-    else this.#clock.after(this.#settings.graceMs, forget, { unref: true });
+    this.#clock.after(Math.min(this.#settings.graceMs, maxReturnMs), forget, { unref: true });
   }
 
   #partitionOf(worker: Worker): number {
