@@ -70,7 +70,7 @@ func newAttempt(task *ltspb.Task, log *slog.Logger, store func(int64, string) er
 	}
 }
 
-// SetResult sets the result of a success: a string as it is, and any other value as JSON.
+// SetResult sets the result of a success: a string as it is, and any other value as JSON. More than 1 MiB fails the run.
 // A value without a JSON form causes only a warning, because the work is done.
 func (a *Attempt) SetResult(value any) {
 	text, err := encodeText(value)
@@ -119,8 +119,7 @@ func (a *Attempt) Checkpoint(into any) error {
 	a.mutex.Lock()
 	text := a.checkpoint
 	a.mutex.Unlock()
-	// Behind the second pointer, a []byte is read as JSON too.
-	return decode([]byte(text), &into)
+	return decode([]byte(text), into)
 }
 
 // Progress reports a fraction from 0 to 1.

@@ -21,7 +21,8 @@ import (
 )
 
 const (
-	maxStepResultBytes = 1 << 20
+	// unstorableCode is the code of a step that has run, but whose result cannot be stored.
+	unstorableCode = "RESULT_UNSTORABLE"
 	// maxStepErrorBytes is more than the JobTracker keeps of each text.
 	maxStepErrorBytes = 2_000
 	mayRun            = ltspb.DurableStepState_DURABLE_STEP_STATE_MAY_RUN
@@ -76,7 +77,8 @@ func (t JobType[T]) HandleDurable(w *Worker, handler func(context.Context, *Job[
 
 // RunStep calls work with the idempotency key of the step, unless an earlier attempt has stored its result. Each attempt
 // gets the result as it is read from JSON. An error or a panic uses a try, and after the last one RunStep returns a
-// StepError. The options are Retries, RetryDelay, Backoff, Jitter, Timeout and Undoes.
+// StepError. A result that JSON cannot hold fails the run, and so does a value in an unexported field without the tag
+// json:"-". The options are Retries, RetryDelay, Backoff, Jitter, Timeout and Undoes.
 func RunStep[T any](
 	ctx context.Context, name string, work func(ctx context.Context, key string) (T, error), options ...Option,
 ) (T, error) {
@@ -86,12 +88,14 @@ func RunStep[T any](
 			value, err := work(ctx, key)
 			return &value, err
 		})
+		// The work is done, so no error handling of the job may undo it.
+		if failed, ok := errors.AsType[*StepError](err); ok && failed.Code == unstorableCode {
+			return run.refuse("%v", failed)
+		}
 		if err != nil {
 			return err
 		}
-		// Behind the second pointer, a []byte is read as JSON too.
-		if err := recovering(func() error { return decode([]byte(text), new(any(&result))) }); err != nil {
-			// The work is done, so no error handling of the job may undo it.
+		if err := recovering(func() error { return decode([]byte(text), &result) }); err != nil {
 			return run.Fail(fmt.Errorf("the stored result of step %s does not fit %T: %w", name, result, err))
 		}
 		return nil
@@ -419,11 +423,21 @@ func isBelowStep() bool {
 
 func resultItem(value any) *ltspb.StepItem {
 	var data []byte
-	if err := recovering(func() (err error) { data, err = json.Marshal(value); return err }); err != nil {
-		return failureItem(fmt.Errorf("the step has run, but its result cannot be stored: %w", err), "", &ltspb.StepFailure{HasRun: true})
+	err := recovering(func() (err error) {
+		if data, err = json.Marshal(value); err != nil {
+			return err
+		}
+		if field := emptiedField(reflect.ValueOf(value)); field != "" {
+			return fmt.Errorf(`the unexported field %s would be emptied; export it, or give it the tag json:"-"`, field)
+		}
+		return nil
+	})
+	if err != nil {
+		err = fmt.Errorf("the step has run, but its result cannot be stored: %w", err)
+		return failureItem(err, unstorableCode, &ltspb.StepFailure{HasRun: true})
 	}
 	result := &ltspb.StepResult{Json: mended(string(data))}
-	if len(result.Json) > maxStepResultBytes {
+	if len(result.Json) > maxResultBytes {
 		result = &ltspb.StepResult{OversizedBytes: int64(len(result.Json))}
 	}
 	return &ltspb.StepItem{Kind: &ltspb.StepItem_Result{Result: result}}

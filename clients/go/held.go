@@ -71,11 +71,6 @@ func (s *session) begin(task *ltspb.Task, leasedAt time.Time) {
 }
 
 func (h *heldAttempt) perform(handler Handler) *ltspb.EndTaskRequest {
-	for step, input := range h.task.Job.Inputs {
-		if kind := truncatedKind(input); kind != "" {
-			h.attempt.Logger.Warn(fmt.Sprintf("lts: the %s of step %s in the inputs was truncated at 64 KiB", kind, step))
-		}
-	}
 	err := handler(h.ctx, h.attempt)
 	if end := h.durableEnd(); end != nil {
 		return end
@@ -96,7 +91,7 @@ func (h *heldAttempt) perform(handler Handler) *ltspb.EndTaskRequest {
 	if err != nil {
 		return h.failed(err)
 	}
-	return &ltspb.EndTaskRequest{Outcome: ltspb.AttemptOutcome_ATTEMPT_OUTCOME_SUCCESS, Message: h.attempt.Result()}
+	return success(h.attempt.Result())
 }
 
 // durableEnd returns the end that the JobTracker has decided for a durable handler, or nil.
@@ -120,7 +115,9 @@ func (h *heldAttempt) durableEnd() *ltspb.EndTaskRequest {
 
 func (h *heldAttempt) failed(err error) *ltspb.EndTaskRequest {
 	end := failure(err, context.Cause(h.ctx))
-	if end.Delay == 0 {
+	if end.GetEndCause() == ltspb.EndCause_END_CAUSE_UNKNOWN_MEMBERS {
+		h.log.Warn("lts: the job is left to another worker", "error", sendable(err.Error(), maxTextBytes))
+	} else if end.Delay == 0 {
 		h.log.Warn("lts: the attempt has not succeeded", "error", sendable(end.Message, maxTextBytes))
 	}
 	return end

@@ -16,11 +16,14 @@ import (
 type JobType[T any] struct {
 	group, name string
 	defaults    []Option
+	// isWhole is true if T reads every member that it writes.
+	isWhole bool
 }
 
 // Define returns the job type of this name in a group of workers.
 func Define[T any](group, name string, defaults ...Option) JobType[T] {
-	return JobType[T]{group, name, defaults}
+	typ := pointee(reflect.TypeFor[T]())
+	return JobType[T]{group, name, defaults, isTyped(typ) && readsAllItWrites(typ, map[reflect.Type]bool{})}
 }
 
 // Submit returns once the job is durable. After a transient Error the job may run: only one with a RequestID is safe
@@ -68,16 +71,13 @@ func (t JobType[T]) Handle(w *Worker, handler func(context.Context, *Job[T]) err
 		panic(fmt.Sprintf("lts: type %q has a handler already", t.name))
 	}
 	declared := t.withOptions(&ltspb.Job{}, nil)
+	removed := removedBy(t.defaults)
 	w.handlers[t.name] = func(ctx context.Context, attempt *Attempt) error {
-		payload, err := decodePayload[T](attempt.Fields)
-		job := &Job[T]{payload, attempt}
+		payload, err := readPayload[T](attempt, removed)
 		if err != nil {
-			return unreadable(fmt.Errorf("the payload does not fit %T: %w", job.Payload, err))
+			return err
 		}
-		if len(attempt.Fields.Payload) == 0 && hasFields(reflect.TypeFor[T]()) {
-			attempt.Logger.Warn(fmt.Sprintf("lts: the job has no payload, so its payload is the zero value of %T; "+
-				"give that type a method ValidatePayload to refuse such a job", job.Payload))
-		}
+		job := &Job[T]{payload, attempt}
 		if err := validate(&job.Payload); err != nil {
 			return unreadable(err)
 		}
@@ -108,7 +108,7 @@ func (t JobType[T]) job(payload T, options []Option) (job *ltspb.Job, err error)
 	if raw, ok := any(&payload).(*[]byte); ok {
 		job.Payload = *raw
 	} else {
-		job.ContentType = "application/json"
+		job.ContentType, job.WholePayload = "application/json", t.isWhole
 		job.Payload, err = json.Marshal(&payload)
 	}
 	t.withOptions(job, options)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime/debug"
+	"strings"
 	"time"
 
 	"light-task-scheduler/lts/ltspb"
@@ -49,6 +50,13 @@ func (e unreadableError) Unwrap() error { return e.error }
 
 func unreadable(err error) error { return DoNotRetry(unreadableError{err}) }
 
+// unknownMembersError has the paths of the members that a handler would drop. The job waits for another worker.
+type unknownMembersError []string
+
+func (e unknownMembersError) Error() string {
+	return "the payload has members that its type does not know: " + strings.Join(e, ", ")
+}
+
 // RetryAfter returns an error that uses a retry after the delay. The cause may be nil.
 func RetryAfter(delay time.Duration, cause error) error {
 	cause = cmp.Or(cause, errors.New("asked to run again later"))
@@ -65,6 +73,16 @@ func isSleep(err error) bool {
 	return ok && chosen.outcome == ltspb.AttemptOutcome_ATTEMPT_OUTCOME_SLEEPS
 }
 
+func success(result string) *ltspb.EndTaskRequest {
+	end := &ltspb.EndTaskRequest{Outcome: ltspb.AttemptOutcome_ATTEMPT_OUTCOME_SUCCESS}
+	if result = mended(result); len(result) > maxResultBytes {
+		end.OversizedBytes = new(int64(len(result)))
+	} else {
+		end.Result = &result
+	}
+	return end
+}
+
 // failure returns the end for a handler's error. A stop takes precedence, because it has probably caused the error.
 func failure(err, stop error) *ltspb.EndTaskRequest {
 	end := &ltspb.EndTaskRequest{
@@ -76,8 +94,11 @@ func failure(err, stop error) *ltspb.EndTaskRequest {
 	case nil:
 		if chosen, ok := errors.AsType[*outcomeError](err); ok {
 			end.Outcome, end.Delay = chosen.outcome, milliseconds(min(chosen.delay, maxDelay))
-			if _, ok := chosen.error.(unreadableError); ok {
+			switch cause := chosen.error.(type) {
+			case unreadableError:
 				end.EndCause = ltspb.EndCause_END_CAUSE_UNREADABLE_PAYLOAD.Enum()
+			case unknownMembersError:
+				end.EndCause, end.Message = ltspb.EndCause_END_CAUSE_UNKNOWN_MEMBERS.Enum(), strings.Join(cause, "\n")
 			}
 		}
 		return end

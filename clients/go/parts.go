@@ -47,7 +47,7 @@ type PartResult struct {
 	Succeeded   bool
 	// Message is the result or the error, as text.
 	Message string
-	// Truncated is true if Message was cut at 64 KiB.
+	// Truncated is true if Message is only the beginning of an error, or of the output of a script or call.
 	Truncated bool
 }
 

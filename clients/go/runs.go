@@ -69,7 +69,7 @@ func (c *Client) Wait(ctx context.Context, run Run, result any) error {
 		return &RunError{instance}
 	}
 	if instance.Truncated && result != nil {
-		return fmt.Errorf("lts: run %s has succeeded, but its result was truncated at 64 KiB", run.ID)
+		return fmt.Errorf("lts: run %s has succeeded, but its result was truncated", run.ID)
 	}
 	return decodeText(instance.Message, result)
 }

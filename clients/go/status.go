@@ -114,8 +114,8 @@ func decodeResult(subject string, hasSucceeded bool, text string, into any) erro
 	if !hasSucceeded {
 		return fmt.Errorf("lts: %s has no result, because it has not succeeded: %.200s", subject, text)
 	}
-	if truncatedKind(text) == "result" {
-		return DoNotRetry(fmt.Errorf("lts: the result of %s was truncated at 64 KiB", subject))
+	if isTruncatedResult(text) {
+		return DoNotRetry(fmt.Errorf("lts: the result of %s was truncated", subject))
 	}
 	return decodeText(text, into)
 }

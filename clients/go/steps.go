@@ -2,10 +2,8 @@ package lts
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -119,22 +117,4 @@ func clearRunFields(job *ltspb.Job) {
 	job.NeedFeedback, job.SubmitNodeGroup = false, ""
 	job.CronExpression, job.TimeZone, job.RepeatInterval, job.RepeatCount = "", "", 0, 0
 	job.BlockingPolicy, job.RelyOnPrevCycle = nil, nil
-}
-
-// decodePayload reads the payload of a job. If that fails for an item or a result of an earlier step, it is a string
-// that has come without quotes.
-func decodePayload[T any](job *ltspb.Job) (payload T, err error) {
-	if err = decode(job.Payload, &payload); err == nil {
-		return payload, nil
-	}
-	text := string(job.Payload)
-	isFromStep := job.ContentType == stringItem || slices.Contains(slices.Collect(maps.Values(job.Inputs)), text)
-	if !isFromStep || truncatedKind(text) == "result" {
-		return payload, err
-	}
-	var asString T
-	if quoted, _ := json.Marshal(text); decode(quoted, &asString) == nil {
-		return asString, nil
-	}
-	return payload, err
 }

@@ -10,17 +10,17 @@ import (
 	"time"
 )
 
-// maxTextBytes is above the tracker's limit, so that the tracker marks a text as truncated.
-const maxTextBytes = 70_000
+const (
+	// maxTextBytes is above the tracker's limit for errors, so that the tracker marks a text as truncated.
+	maxTextBytes = 70_000
+	// maxResultBytes is the limit for the result of a run or a durable step.
+	maxResultBytes = 1 << 20
+)
 
 var cutMark = regexp.MustCompile(`(\((error )?of (?:\d+ bytes|unknown size)\))?… \[truncated]$`)
 
 // decode reads JSON. Numbers in untyped members keep all their digits.
-func decode(data []byte, into any) error {
-	if raw, ok := into.(*[]byte); ok {
-		*raw = data
-		return nil
-	}
+func decode(data []byte, into any, settings ...func(*json.Decoder)) error {
 	if len(data) == 0 || into == nil {
 		return nil
 	}
@@ -30,6 +30,9 @@ func decode(data []byte, into any) error {
 	}
 	decoder := json.NewDecoder(bytes.NewReader(data))
 	decoder.UseNumber()
+	for _, set := range settings {
+		set(decoder)
+	}
 	return decoder.Decode(into)
 }
 
@@ -56,17 +59,11 @@ func sendable(text string, maxBytes int) string {
 	return mended(text[:min(len(text), maxBytes)])
 }
 
-// truncatedKind returns "result" or "error" for an input that the scheduler has truncated, and otherwise "".
-func truncatedKind(text string) string {
+// isTruncatedResult reports whether the scheduler has truncated a text that is no error.
+func isTruncatedResult(text string) bool {
 	mark := cutMark.FindStringSubmatch(text[max(0, len(text)-64):])
 	// A short text without a size in its mark was shortened by its author.
-	if mark == nil || mark[1] == "" && len(text) < 64<<10-3 {
-		return ""
-	}
-	if mark[2] != "" {
-		return "error"
-	}
-	return "result"
+	return mark != nil && mark[2] == "" && (mark[1] != "" || len(text) >= 64<<10-3)
 }
 
 // milliseconds rounds up, because 0 means no limit.

@@ -12,10 +12,12 @@ import { eventually } from '../../kit/eventually.ts';
 import { go, goFolder } from '../../kit/go.ts';
 import { ltsLauncher } from '../../kit/lts-launcher.ts';
 import { lastingPort } from '../../kit/ports.ts';
+import { storesFor } from '../../kit/sized.ts';
 import { systemPart } from '../../kit/system-parts.ts';
 import { describeConformance } from '../../harness/libraries/conformance/suite.ts';
 import { fieldCases, fieldVerdicts, outboxSchema, startRelay } from '../../harness/libraries/outbox.ts';
 import { exampleOf, Program } from '../../harness/libraries/programs.ts';
+import { describeValues } from '../../harness/libraries/values/suite.ts';
 
 const suite = new Suite();
 const programSources = ['program.go', 'program_steps.go'].map((name) =>
@@ -23,6 +25,8 @@ const programSources = ['program.go', 'program_steps.go'].map((name) =>
 );
 const testSource = join(packageRoot, 'test/features/go/module_test.go');
 const [program, tests] = [join(suite.folder, 'program'), join(suite.folder, 'tests')];
+const valuesSource = join(packageRoot, 'test/harness/libraries/values/program.go');
+const valuesProgram = join(suite.folder, 'values');
 const env = { GORACE: 'halt_on_error=1' };
 
 // All commands have -race, so that they share the compiled packages.
@@ -30,12 +34,13 @@ beforeAll(async () => {
   await suite.start('sqlite');
   await go('mod', 'download').catch(() => go('mod', 'download'));
   await go('build', '-race', '-o', program, ...programSources);
+  await go('build', '-race', '-o', valuesProgram, valuesSource);
   await go('test', '-race', '-vet=off', '-c', '-o', tests, testSource);
 }, 1_200_000);
 afterAll(() => suite.stop());
 
 it('the Go module passes go vet and gofmt, marks its stubs, and has the version and licence of the package', async () => {
-  for (const target of [['./...'], programSources, [testSource]]) await go('vet', '-race', ...target);
+  for (const target of [['./...'], programSources, [valuesSource], [testSource]]) await go('vet', '-race', ...target);
   const gofmt = join((await go('env', 'GOROOT')).trim(), 'bin/gofmt');
   expect(await new Program(gofmt, ['-l', goFolder, join(packageRoot, 'test')]).result()).toBe('');
   const read = (name: string): string => readFileSync(join(goFolder, name), 'utf8');
@@ -62,9 +67,9 @@ it('the Go module passes its own tests under the race detector', async () => {
   expect(output).toContain('the handler still runs 5 s after the end of its context');
   const logOf = async (task_id: string, node_group = 'TestNilAfterCancel'): Promise<string[]> =>
     (await suite.client.logs({ task_id, node_group })).map(({ text }) => text);
-  for (const type of ['number', 'fields'])
-    expect(await logOf('job', `TestNoPayload-${type}`)).toEqual([expect.stringContaining('the job has no payload')]);
-  for (const type of ['empty', 'bytes']) expect(await logOf('job', `TestNoPayload-${type}`)).toEqual([]);
+  expect(await logOf('job', 'TestNoPayload-number')).toEqual([expect.stringContaining('the job has no payload')]);
+  for (const type of ['fields', 'optional', 'empty', 'bytes'])
+    expect(await logOf('job', `TestNoPayload-${type}`)).toEqual([]);
   for (const task of ['fails', 'panics'])
     expect(await logOf(task, 'TestMissingRetries')).toEqual([expect.stringContaining('its type declares 3')]);
   for (const task of ['final', 'retried']) expect(await logOf(task, 'TestMissingRetries')).toEqual([]);
@@ -99,6 +104,8 @@ it('the test of the guide plays three days on a test server, and a job with part
   expect(await new Program(binary, [], { ...env, LTS_BIN: ltsLauncher() }).result()).toBe('PASS\n');
   await expect(new Program(binary, [], { PATH: '' }).result()).rejects.toThrow('docs/operations/install.md');
 }, 900_000);
+
+describeValues({ name: 'Go', program: () => [valuesProgram], env, transport: 'grpc' }, storesFor('sqlite'));
 
 describeConformance({
   name: 'Go',

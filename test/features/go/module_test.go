@@ -88,7 +88,95 @@ func TestPayloads(t *testing.T) {
 		contains(t, failed, "the payload does not fit")
 		equal(t, failed.Instance.Attempt, "1")
 	}
-	contains(t, resultOf(kind.Submit(ctx, client, map[string]any{"a": strings.Repeat("é", 50_000)})), "was truncated")
+}
+
+func TestResultAtTheLimit(t *testing.T) {
+	t.Parallel()
+	kind, _ := serve(t, lts.WorkerOptions{}, func(_ context.Context, job *lts.Job[int]) error {
+		job.SetResult(strings.Repeat("x", job.Payload))
+		return nil
+	})
+	var runs []lts.Run
+	for range 5 {
+		runs = append(runs, must(kind.Submit(ctx, client, 1<<20)))
+	}
+	for _, run := range runs {
+		equal(t, len(resultOf(run, nil)), "1048576")
+	}
+	contains(t, resultOf(kind.Submit(ctx, client, 1<<20+1)), "has 1048577 bytes")
+}
+
+// computed writes a member that it does not read, and leaves out one that it does.
+type computed struct{ Net, Tax int }
+
+func (c computed) MarshalJSON() ([]byte, error) {
+	return json.Marshal(map[string]int{"Net": c.Net, "Gross": c.Net + c.Tax})
+}
+
+type invoice struct {
+	Days   int
+	Note   *string
+	Sums   map[string][]computed       `json:",omitempty"`
+	ByName map[string]struct{ ID int } `json:",omitempty"`
+	Extra  json.RawMessage             `json:",omitempty"`
+}
+
+func TestMembers(t *testing.T) {
+	t.Parallel()
+	kind := lts.Define[invoice](t.Name(), "job", lts.Removed("legacy"))
+	worker := lts.NewWorker(client, t.Name(), lts.WorkerOptions{})
+	kind.Handle(worker, func(_ context.Context, job *lts.Job[invoice]) error { job.SetResult("ran"); return nil })
+	go worker.Run(t.Context())
+	equal(t, resultOf(kind.Submit(ctx, client, invoice{Sums: map[string][]computed{"a": {{1, 2}}}})), "ran")
+	raw := lts.Define[[]byte](t.Name(), "job")
+	for text, want := range map[string]string{
+		`{"days":1,"source":"webhook"}`:     "ran",
+		`{"Note":"a"}`:                      "ran",
+		`{"legacy":1}`:                      "ran",
+		`{"Extra":{"any":1}}`:               "ran",
+		`{"legacy_days":1}`:                 "it lacks Days, and has the unknown legacy_days",
+		`{"Days":1,"ByName":{"a":{"N":1}}}`: "it lacks ByName.ID, and has the unknown ByName.N",
+	} {
+		contains(t, resultOf(raw.Submit(ctx, client, []byte(text))), want)
+	}
+	whole := func(j *ltspb.Job) { j.WholePayload = true }
+	equal(t, resultOf(raw.Submit(ctx, client, []byte(`{"days":1,"legacy":{"a":1},"Extra":{"any":1}}`), whole)), "ran")
+}
+
+type charge struct {
+	At     time.Time
+	Job    *ltspb.Job
+	cache  string `json:"-"`
+	secret string
+}
+
+func runStep[T any](ctx context.Context, result T) error {
+	_, err := lts.RunStep(ctx, "charge", func(context.Context, string) (T, error) { return result, nil })
+	return err
+}
+
+func TestUnstorableStep(t *testing.T) {
+	t.Parallel()
+	message := &ltspb.Job{Title: "a"}
+	proto.Size(message)
+	steps := map[string]func(context.Context) error{
+		"charged":        func(ctx context.Context) error { return runStep(ctx, charge{time.Now(), message, "cached", ""}) },
+		"charge.secret":  func(ctx context.Context) error { return runStep(ctx, map[string][]*charge{"a": {nil, {secret: "s"}}}) },
+		"NaN":            func(ctx context.Context) error { return runStep(ctx, math.NaN()) },
+		"type: chan int": func(ctx context.Context) error { return runStep(ctx, make(chan int)) },
+	}
+	kind, worker := lts.Define[string](t.Name(), "job", lts.Retries(1)), lts.NewWorker(client, t.Name(), lts.WorkerOptions{})
+	kind.HandleDurable(worker, func(ctx context.Context, job *lts.Job[string]) error {
+		if job.SetResult("charged"); steps[job.Payload](ctx) != nil {
+			_, _ = lts.RunStep(ctx, "refund", func(context.Context, string) (int, error) { t.Error("refunded"); return 0, nil })
+			job.SetResult("refunded")
+		}
+		return nil
+	})
+	go worker.Run(t.Context())
+	for want := range steps {
+		contains(t, resultOf(kind.Submit(ctx, client, want)), want)
+	}
 }
 
 // go.system.test.ts reads the logs of these runs.
@@ -112,7 +200,9 @@ func TestMissingRetries(t *testing.T) {
 	contains(t, resultOf(plain.Submit(ctx, client, "fails", lts.TaskID("retried"), lts.Retries(1))), "down")
 }
 
-type retention struct{ Days int }
+type retention struct {
+	Days int `json:",omitzero"`
+}
 
 func (r retention) ValidatePayload() error {
 	if r.Days < 1 {
@@ -122,7 +212,7 @@ func (r retention) ValidatePayload() error {
 }
 
 // formerlyChecked has a method that applications had before the library knew of validation.
-type formerlyChecked struct{ Days int }
+type formerlyChecked struct{ Days *int }
 
 func (formerlyChecked) Validate() error { return errors.New("not for the library") }
 
@@ -140,7 +230,8 @@ func withoutPayload[T any](want string) func(*testing.T) {
 func TestNoPayload(t *testing.T) {
 	t.Parallel()
 	t.Run("number", withoutPayload[int]("0"))
-	t.Run("fields", withoutPayload[formerlyChecked](`{"Days":0}`))
+	t.Run("fields", withoutPayload[invoice]("FAILED: the job has no payload, but lts_test.invoice needs Days"))
+	t.Run("optional", withoutPayload[formerlyChecked](`{"Days":null}`))
 	t.Run("empty", withoutPayload[struct{}]("{}"))
 	t.Run("bytes", withoutPayload[[]byte]("null"))
 	t.Run("checked", withoutPayload[retention]("FAILED: the payload is not a valid lts_test.retention: days must be"))

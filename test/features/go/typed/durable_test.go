@@ -39,7 +39,7 @@ func TestDurableResultsAndSleeps(t *testing.T) {
 		ID     uint64
 		Raw    []byte
 		Any    any
-		hidden int
+		hidden int `json:"-"`
 	}
 	s.worker.Use(func(next lts.Handler) lts.Handler {
 		return func(ctx context.Context, attempt *lts.Attempt) error {
@@ -99,15 +99,15 @@ func TestDurableBadDataAndMistakes(t *testing.T) {
 	errorOf := func(_ any, err error) error { return err }
 	type call = func(context.Context, *lts.Job[string]) error
 	caught := map[string]call{
-		"cannot be stored":   func(ctx context.Context, _ *lts.Job[string]) error { return errorOf(stepOf(ctx, "nan", math.NaN())) },
 		"the name of a step": func(ctx context.Context, _ *lts.Job[string]) error { return s.effectStep(ctx, "👍"[:2]) },
 		"the name of a part": func(ctx context.Context, job *lts.Job[string]) error {
 			return errorOf(job.RunParts(ctx, "mails", []lts.Part{Note.Part("a", "a"), Note.Part("", "")}, lts.PartsOptions{}))
 		},
 	}
 	final := map[string]call{
-		"cannot save":   func(_ context.Context, job *lts.Job[string]) error { return job.Save(1) },
-		"can only have": func(ctx context.Context, _ *lts.Job[string]) error { return s.effectStep(ctx, "a", lts.Priority(1)) },
+		"cannot be stored": func(ctx context.Context, _ *lts.Job[string]) error { return errorOf(stepOf(ctx, "nan", math.NaN())) },
+		"cannot save":      func(_ context.Context, job *lts.Job[string]) error { return job.Save(1) },
+		"can only have":    func(ctx context.Context, _ *lts.Job[string]) error { return s.effectStep(ctx, "a", lts.Priority(1)) },
 		"inside a step": func(ctx context.Context, _ *lts.Job[string]) error {
 			return errorOf(lts.RunStep(ctx, "outer", func(context.Context, string) (int, error) { return 0, lts.SleepFor(ctx, "nap", day) }))
 		},

@@ -33,8 +33,8 @@ var client *lts.Client
 
 type action struct {
 	Do    string `json:"do"`
-	Text  string `json:"text"`
-	Count int    `json:"count"`
+	Text  string `json:"text,omitzero"`
+	Count int    `json:"count,omitzero"`
 }
 
 func check(err error) {
