@@ -9,7 +9,7 @@ import { ltsLauncher } from '../../kit/lts-launcher.ts';
 import { lts } from '../../kit/lts.ts';
 import { lastingPort } from '../../kit/ports.ts';
 import { ServiceProcess } from '../../kit/service-process.ts';
-import { sized } from '../../kit/sized.ts';
+import { sized, storesFor } from '../../kit/sized.ts';
 import { blocksOf } from '../../rules/blocks.ts';
 import type { Library, Setup } from '../../harness/libraries/conformance/case.ts';
 import { FaultyProxy } from '../../harness/libraries/conformance/faulty-proxy.ts';
@@ -19,6 +19,7 @@ import { describeConformance } from '../../harness/libraries/conformance/suite.t
 import { buildTimeoutMs, compileJava, javaWith } from '../../harness/libraries/jars.ts';
 import { lonelyGateway } from '../../harness/libraries/lonely-gateway.ts';
 import { Program } from '../../harness/libraries/programs.ts';
+import { describeValues } from '../../harness/libraries/values/suite.ts';
 
 const server = new Server();
 const classes = join(server.folder, 'classes');
@@ -145,7 +146,7 @@ it('has durable steps with typed results, whose suspension survives any wrapper,
   expect((await java('DurableCases').result()).match(/(?<=^> ).*/gm)).toEqual([
     'typed SUCCEEDED [true null, true null] 9223372036854775807',
     'pages SUCCEEDED [a, b, c, d, e] woke 5000000',
-    expect.stringMatching(/^unwritable FAILED \[mean, hook StepFailedException] .*has run.*NaN/),
+    expect.stringMatching(/^unwritable FAILED \[mean, hook DoNotRetry] .*has run.*NaN/),
     expect.stringMatching(/^unreadable FAILED \[hook IllegalStateException] .*step charge cannot be read as/),
     'messages SUCCEEDED [] go 9223372036854775807',
     'in-future SUCCEEDED [] woke',
@@ -453,5 +454,7 @@ describe.runIf(sized(false, true))('a worker in Java', () => {
     await expect(work(own, 'g')).rejects.toThrow('TOKEN_INVALID');
   });
 });
+
+describeValues({ ...library, program: () => [...javaWith(classes), 'ValuesProgram'] }, storesFor('sqlite'));
 
 describeConformance(library);

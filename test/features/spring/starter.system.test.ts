@@ -109,6 +109,30 @@ it('runs annotated methods from the readiness of the application until before it
   await application.exited;
 });
 
+it('drops no member and no subtype, with either Jackson and with the built-in mapper', async () => {
+  const output = await java('Mappers', server.addresses.grpc).result();
+  const common = [
+    'missing 1 false',
+    'further 1 true',
+    expect.stringMatching(/^renamed .*it lacks days, and has the unknown keep$/),
+    expect.stringMatching(/^empty .*has no payload, but .* needs days, dryRun$/),
+    'removed 1 false',
+    'partial 1',
+    'subclass {"id":7} true',
+    'computed 1',
+    expect.stringMatching(/^users .*"hash":"secret"/),
+    'amounts ["is 100.00","is 0.00000010"]',
+  ];
+  const events = 'events [{"kind":"Paid","cents":1},{"kind":"Shipped","by":"li"}]';
+  const linesOf = (group: string): unknown => output.match(new RegExp(`(?<=^> ${group} ).*`, 'gm'));
+  const refusedNull = expect.stringContaining('Cannot map `null`');
+  expect.soft(linesOf('JsonMapper')).toEqual([...common, 'alias 1 false', refusedNull, events]);
+  expect.soft(linesOf('ObjectMapper')).toEqual([...common, 'alias 1 false', 'null 0 false', events]);
+  expect.soft(linesOf('String')).toEqual(common);
+  const [nested, ofSubtype] = ['page.rows.note', 'byDay.currency'];
+  expect(output.match(/(?<=does not know: ).*/g)).toEqual([nested, ofSubtype, nested, ofSubtype, nested]);
+});
+
 it('starts without a gateway, is unhealthy meanwhile, and applies its schedules later', async () => {
   const proxy = new FaultyProxy();
   proxy.fault = 503;

@@ -67,7 +67,7 @@ public class DurableCases {
         letters += job.step(name, String.class, key -> effects.add(name) ? name.repeat(1_000_000) : "").length();
       return sleep(job) + " " + letters;
     });
-    play("unwritable", job -> job.step("mean", Double.class, key -> effects.add("mean") ? Double.NaN : 0));
+    play("unwritable", job -> refunding(job, () -> job.step("mean", Double.class, key -> effects.add("mean") ? Double.NaN : 0)));
     play("unreadable", job -> refunding(job, () -> {
       if (job.attempt() > 1) return job.step("charge", Receipt.class, key -> receipt);
       job.step("charge", String.class, key -> "paid");

@@ -6,5 +6,15 @@ import java.lang.reflect.Type;
 public interface Codec {
   String write(Object value) throws Exception;
 
+  /** Writes a value whose type is declared, so that the mapper knows the types in its collections. */
+  default String write(Object value, Type type) throws Exception {
+    return write(value);
+  }
+
   Object read(String json, Type type) throws Exception;
+
+  /** Returns what {@link #read} reads of a type. Without it, no worker notices an unknown member. It is called for each job. */
+  default Shape shapeOf(Type type) {
+    return new Shape.Opaque();
+  }
 }

@@ -65,7 +65,7 @@ final class DurableAttempt {
       var step = journal.begin(name);
       if (step.getState() != DURABLE_STEP_STATE_MAY_RUN) return decode(name, unlessFailed(step).getResult(), type);
       var settings = options.orElse(defaults);
-      var report = tryOnce(new StepTry(job, journal, name, settings), work);
+      var report = tryOnce(new StepTry(job, journal, name, settings), work, type);
       unlessFailed(journal.record(report.setUndoes(settings.undoes)));
       return decode(name, report.getResult().getJson(), type);
     });
@@ -176,10 +176,10 @@ final class DurableAttempt {
     }
   }
 
-  private StepItem.Builder tryOnce(StepTry step, JobContext.StepWork<?> work) {
+  private StepItem.Builder tryOnce(StepTry step, JobContext.StepWork<?> work, Type type) {
     currentTry.set(step);
     try {
-      var report = step.run(work);
+      var report = step.run(work, type);
       if (report.hasError() && report.getError().getOutcome() != ATTEMPT_OUTCOME_SLEEPS)
         job.warn("step " + step.name + ": " + report.getError().getError().getMessage());
       return report;
@@ -225,6 +225,9 @@ final class DurableAttempt {
   private DurableStep unlessFailed(DurableStep step) {
     if (step.getState() != DURABLE_STEP_STATE_FAILED) return step;
     journal.throwIfHalted();
+    // The work is done, so no catch may undo it.
+    if (step.getError().getCode().equals(StepTry.UNSTORABLE))
+      throw refuse("step " + step.getName() + " failed: " + step.getError().getMessage());
     throw new StepFailedException(step.getName(), step.getError());
   }
 }

@@ -110,7 +110,9 @@ final class HeldAttempt {
       }
     }
     var kind = end().getOutcome();
-    if (kind == ATTEMPT_OUTCOME_EXCEPTION || kind == ATTEMPT_OUTCOME_FAILED || kind == ATTEMPT_OUTCOME_INTERRUPTED)
+    if (end().getEndCause() == EndCause.END_CAUSE_UNKNOWN_MEMBERS)
+      Log.write(Level.WARNING, this + " is left to another worker: " + job.payloadError.getMessage());
+    else if (kind == ATTEMPT_OUTCOME_EXCEPTION || kind == ATTEMPT_OUTCOME_FAILED || kind == ATTEMPT_OUTCOME_INTERRUPTED)
       Log.write(Level.WARNING, this + " has not succeeded: " + end().getMessage());
   }
 

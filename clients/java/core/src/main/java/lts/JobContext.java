@@ -50,6 +50,7 @@ public final class JobContext {
   volatile boolean isMarkedDone;
   /** The error with which {@link #argument} has refused the payload, or null. */
   volatile RuntimeException payloadError;
+  volatile Type resultType = Object.class;
   /** Null in a {@link TestJob}. */
   volatile Supplier<Batches> newBatches;
   volatile Supplier<Journal> newJournal;
@@ -127,8 +128,8 @@ public final class JobContext {
   /** The result or error of an earlier step, if that has run. Throws {@link DoNotRetry} for a truncated result. */
   public Optional<String> input(String step) {
     var text = task().getJob().getInputsMap().get(step);
-    if (text != null && Limits.truncatedKind(text).equals("result"))
-      throw new DoNotRetry("the result of step " + step + " was truncated at 64 KiB; store large data elsewhere");
+    if (text != null && Limits.isTruncatedResult(text))
+      throw new DoNotRetry("the result of step " + step + " was truncated; store large data elsewhere");
     return Optional.ofNullable(text);
   }
 
@@ -151,14 +152,27 @@ public final class JobContext {
    * if its error ends the attempt, the job goes to other workers.
    */
   public Object argument(Type type) {
+    return argument(type, List.of());
+  }
+
+  /** As {@link #argument(Type)}, for a runner that may drop the {@link JobType#removed removed} members. "*" stands for all. */
+  public Object argument(Type type, Collection<String> removed) {
     if (type == Void.class) return null;
-    var isQuoted = task().getJob().getContentType().startsWith("application/json") && text().startsWith("\"");
+    var text = text();
+    var isQuoted = task().getJob().getContentType().startsWith("application/json") && text.startsWith("\"");
+    if (type == String.class && !isQuoted) return text;
     try {
-      return type == String.class && !isQuoted ? text() : mapper().read(text(), type);
+      Payloads.check(mapper(), text, type, task().getJob().getWholePayload(), removed);
+      return mapper().read(text, type);
     } catch (RuntimeException error) {
       payloadError = error;
       return itemAsText(type).orElseThrow(() -> error);
     }
+  }
+
+  /** Names the generic type of the runner's result for the {@link Codec}, so that subtypes in its collections keep their ids. */
+  public void declareResult(Type type) {
+    resultType = type;
   }
 
   /** A step gets a string item or result without its quotes, which a mapper needs for a UUID, a date or an enum. */
@@ -177,7 +191,7 @@ public final class JobContext {
     if (job.getContentType().equals(STRING_ITEM)) return true;
     var text = text();
     var isStructure = text.stripLeading().startsWith("{") || text.stripLeading().startsWith("[");
-    return job.getInputsMap().containsValue(text) && !isStructure && !Limits.truncatedKind(text).equals("result");
+    return job.getInputsMap().containsValue(text) && !isStructure && !Limits.isTruncatedResult(text);
   }
 
   public Map<String, String> params() {

@@ -1,8 +1,10 @@
 package lts;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /** The name, payload class and settings of a job, shared by submitters and runners. It is immutable. */
 public final class JobType<T> {
@@ -20,10 +22,12 @@ public final class JobType<T> {
 
   final NewJob template;
   final Class<T> payloadClass;
+  final List<String> removed;
   /** Null if the jobs have no key, or all the same one. */
   private final Function<? super T, ?> keyOfPayload;
 
-  private JobType(NewJob template, Class<T> payloadClass, Function<? super T, ?> keyOfPayload) {
+  private JobType(NewJob template, Class<T> payloadClass, List<String> removed, Function<? super T, ?> keyOfPayload) {
+    this.removed = removed;
     this.keyOfPayload = keyOfPayload;
     this.template = template;
     this.payloadClass = payloadClass;
@@ -36,7 +40,7 @@ public final class JobType<T> {
 
   /** {@code Void.class} means no payload. */
   public static <T> JobType<T> of(String group, String name, Class<T> payloadClass) {
-    return new JobType<>(NewJob.of(group, name), payloadClass, null);
+    return new JobType<>(NewJob.of(group, name), payloadClass, List.of(), null);
   }
 
   public String name() {
@@ -68,22 +72,35 @@ public final class JobType<T> {
 
   /** Gives all jobs, parts and steps of the type one {@link NewJob#key key}, such as the name of an API with a rate limit. */
   public JobType<T> key(String key) {
-    return new JobType<>(template.key(key), payloadClass, null);
+    return new JobType<>(template.key(key), payloadClass, removed, null);
   }
 
   /** Gives each job the {@link NewJob#key key} that this function finds in its payload, such as the id of a customer. */
   public JobType<T> key(Function<? super T, ?> keyOf) {
-    return new JobType<>(template, payloadClass, keyOf);
+    return new JobType<>(template, payloadClass, removed, keyOf);
+  }
+
+  /**
+   * Lists the members that a runner may drop from a payload, by their names in JSON. A path such as "rows.note" has no indexes of
+   * lists and no keys of maps. A job with any other unknown member waits for a worker that knows it.
+   */
+  public JobType<T> removed(String... paths) {
+    return new JobType<>(template, payloadClass, Stream.concat(removed.stream(), Stream.of(paths)).toList(), keyOfPayload);
+  }
+
+  /** Says that the class has only a part of the members of its payloads, so that a runner may drop any other. */
+  public JobType<T> partialPayload() {
+    return removed(Payloads.ANY_MEMBER);
   }
 
   /** Changes any setting for all jobs of the type. */
   public JobType<T> with(UnaryOperator<NewJob> change) {
-    return new JobType<>(change.apply(template), payloadClass, keyOfPayload);
+    return new JobType<>(change.apply(template), payloadClass, removed, keyOfPayload);
   }
 
   /** Returns a job to submit. The client writes the payload, so do not change that before the submit. */
   public NewJob job(T payload) {
-    var job = template.typed(payload);
+    var job = template.typed(payload, payloadClass);
     if (keyOfPayload == null) return job;
     var key = keyOfPayload.apply(payload);
     if (key == null) throw new IllegalArgumentException("the key of a job of the type " + name() + " is null");

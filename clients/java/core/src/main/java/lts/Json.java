@@ -11,6 +11,7 @@ import com.google.gson.JsonParseException;
 import com.google.gson.JsonPrimitive;
 import com.google.gson.ToNumberPolicy;
 import java.lang.reflect.Array;
+import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Type;
 import java.math.BigDecimal;
@@ -82,7 +83,7 @@ record Json(Codec codec, boolean isTyped) {
 
   /** Reads what a runner has returned, of which a text is stored as it is. Throws {@link DoNotRetry} if it was truncated. */
   <T> T readResult(String text, Class<T> type, String name) {
-    if (Limits.truncatedKind(text).equals("result")) throw new DoNotRetry(name + " was truncated at 64 KiB; store large data elsewhere");
+    if (Limits.isTruncatedResult(text)) throw new DoNotRetry(name + " was truncated; store large data elsewhere");
     if (type == String.class) return type.cast(text);
     return type == Void.class ? null : read(text, type);
   }
@@ -94,12 +95,20 @@ record Json(Codec codec, boolean isTyped) {
 
   /** Throws an IllegalArgumentException that names the member without a JSON form. */
   String write(Object value, String name) {
+    return write(value, Object.class, name);
+  }
+
+  String write(Object value, Type type, String name) {
     if (codec == null) return tree(value, name, 0).toString();
     try {
-      return codec.write(value);
+      return codec.write(value, type);
     } catch (Exception error) {
       throw new IllegalArgumentException(name + " has no JSON form: " + error.getMessage(), error);
     }
+  }
+
+  Shape shapeOf(Type type) {
+    return codec == null ? FieldShapes.of(type) : codec.shapeOf(type);
   }
 
   private JsonElement tree(Object value, String path, int depth) {
@@ -155,7 +164,7 @@ record Json(Codec codec, boolean isTyped) {
     var members = new LinkedHashMap<String, Object>();
     for (Class<?> type = value.getClass(); type != null; type = type.getSuperclass())
       for (var field : type.getDeclaredFields()) {
-        if (field.isSynthetic() || (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) != 0) continue;
+        if (!isMember(field)) continue;
         try {
           var accessor = type.isRecord() ? type.getMethod(field.getName()) : null;
           (accessor == null ? field : accessor).trySetAccessible();
@@ -165,6 +174,10 @@ record Json(Codec codec, boolean isTyped) {
         }
       }
     return members;
+  }
+
+  static boolean isMember(Field field) {
+    return !field.isSynthetic() && (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0;
   }
 
   private static IllegalArgumentException unknown(Object value, String path) {

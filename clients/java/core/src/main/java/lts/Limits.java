@@ -11,10 +11,12 @@ final class Limits {
   /** Size of a batch, well below the 1 MB that proxies usually accept. */
   static final int BATCH_BYTES = 256 * 1024;
   static final int BATCH_ITEMS = 1_000;
+  /** Size of the result of a run or a durable step. */
+  static final int RESULT_BYTES = 1 << 20;
   private static final Pattern CUT_MARK =
       Pattern.compile("(\\((error )?of (?:\\d+ bytes|unknown size)\\))?\u2026 \\[truncated]\\z");
 
-  /** A little more than the tracker keeps, so that it marks the text as truncated. */
+  /** A little more than the tracker keeps of an error or a log line, so that it marks the text as truncated. */
   static final int TEXT_LENGTH = 66_000;
 
   private Limits() {}
@@ -33,13 +35,12 @@ final class Limits {
     return jobs;
   }
 
-  /** Returns "result" or "error" for an input that the scheduler has truncated, and otherwise "". */
-  static String truncatedKind(String text) {
+  /** Whether the scheduler has truncated a text that is no error. */
+  static boolean isTruncatedResult(String text) {
     var mark = CUT_MARK.matcher(text);
-    if (!mark.find(Math.max(0, text.length() - 64))) return "";
+    if (!mark.find(Math.max(0, text.length() - 64)) || mark.group(2) != null) return false;
     // A short text without a size in its mark was shortened by its author.
-    if (mark.group(1) == null && text.getBytes(StandardCharsets.UTF_8).length < 64 * 1024 - 3) return "";
-    return mark.group(2) == null ? "result" : "error";
+    return mark.group(1) != null || text.getBytes(StandardCharsets.UTF_8).length >= 64 * 1024 - 3;
   }
 
   /** Returns at least 1, because 0 means "unset" in the contract. */

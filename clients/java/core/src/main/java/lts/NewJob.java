@@ -19,8 +19,8 @@ import lts.proto.RetryLaw;
 
 /** A job to submit. It is immutable: each method returns a changed copy. */
 public final class NewJob {
-  /** A payload that the client's mapper has yet to write. */
-  private record Value(Object content, boolean isTyped) {}
+  /** A payload that the client's mapper has yet to write. {@code type} is null without a {@link JobType}. */
+  private record Value(Object content, Class<?> type) {}
 
   private final Job job;
   /** Time from each submission to the start, or null. */
@@ -93,7 +93,7 @@ public final class NewJob {
       // A codec may know the value. Without one, the submit throws.
       fields.clearPayload();
     }
-    return new NewJob(fields.build(), delay, new Value(content, false), steps);
+    return new NewJob(fields.build(), delay, new Value(content, null), steps);
   }
 
   /** Keeps the end of the job for a {@link Client#listen receiver} of this group. */
@@ -246,8 +246,8 @@ public final class NewJob {
     return job;
   }
 
-  NewJob typed(Object content) {
-    return new NewJob(job.toBuilder().clearPayload().setContentType("application/json").build(), delay, new Value(content, true), steps);
+  NewJob typed(Object content, Class<?> type) {
+    return new NewJob(job.toBuilder().clearPayload().setContentType("application/json").build(), delay, new Value(content, type), steps);
   }
 
   /** Returns the job with its final payload. {@code codec} may be null. */
@@ -258,8 +258,10 @@ public final class NewJob {
       return new NewJob(fields.build(), delay, value, List.of()).written(codec);
     }
     if (value == null || codec == null && !job.getPayload().isEmpty()) return this;
-    var written = payload(new Json(codec, value.isTyped).write(value.content, "payload"));
-    if (!value.isTyped || job.getTaskId().isEmpty() || isSchedule()) return written;
+    if (value.type == null) return payload(new Json(codec, false).write(value.content, "payload"));
+    var json = Payloads.write(new Json(codec, true), value.content, value.type);
+    var written = payload(json.text()).with(fields -> fields.setWholePayload(json.isWhole()));
+    if (job.getTaskId().isEmpty() || isSchedule()) return written;
     // A job of another type with this task id must not be replaced, or mistaken for a duplicate.
     return written.with(fields -> fields.setSameTypeOnly(true));
   }

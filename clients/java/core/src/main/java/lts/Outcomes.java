@@ -4,6 +4,7 @@ import static lts.proto.AttemptOutcome.*;
 
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
@@ -44,11 +45,6 @@ final class Outcomes {
   private static EndTaskRequest.Builder call(Runner runner, JobContext job) {
     try {
       JobContext.CURRENT.set(job);
-      job.task().getJob().getInputsMap().forEach((step, text) -> {
-        var kind = Limits.truncatedKind(text);
-        if (!kind.isEmpty())
-          job.log(LogLevel.LOG_LEVEL_WARN, "the " + kind + " of step " + step + " in the inputs was truncated at 64 KiB");
-      });
       var result = awaited(runner.run(job), job);
       if (result instanceof Throwable error) return ofError(error, job);
       job.awaitEarlierParts();
@@ -56,6 +52,8 @@ final class Outcomes {
       job.isDone = job.isMarkedDone || !job.attempt.mustStop();
       return ofResult(result, job);
     } catch (Throwable error) {
+      if (job.payloadError instanceof Payloads.UnknownMembers unknown)
+        return of(ATTEMPT_OUTCOME_FAILED, unknown.paths).setEndCause(EndCause.END_CAUSE_UNKNOWN_MEMBERS);
       var end = ofError(error, job);
       return error == job.payloadError ? end.setEndCause(EndCause.END_CAUSE_UNREADABLE_PAYLOAD) : end;
     } finally {
@@ -118,7 +116,11 @@ final class Outcomes {
     if (result == null) return of(ATTEMPT_OUTCOME_SUCCESS, "");
     try {
       PendingWork.refuse(result, "result", 0);
-      return of(ATTEMPT_OUTCOME_SUCCESS, result instanceof CharSequence ? result.toString() : job.mapper().write(result, "result"));
+      var written = result instanceof CharSequence ? result.toString() : job.mapper().write(result, job.resultType, "result");
+      var text = ValidText.mended(written);
+      int bytes = text.getBytes(StandardCharsets.UTF_8).length;
+      var end = of(ATTEMPT_OUTCOME_SUCCESS, "");
+      return bytes > Limits.RESULT_BYTES ? end.setOversizedBytes(bytes) : end.setResult(text);
     } catch (DoNotRetry pending) {
       return ofError(pending, job);
     } catch (RuntimeException | StackOverflowError error) {

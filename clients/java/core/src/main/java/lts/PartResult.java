@@ -25,7 +25,7 @@ public final class PartResult {
     return part.getSucceeded();
   }
 
-  /** The result as text, or the error. Either is truncated at 64 KiB. */
+  /** The result as text, or the error, which is truncated at 64 KiB. */
   public String message() {
     return part.getResult();
   }

@@ -2,6 +2,7 @@ package lts;
 
 import static lts.proto.AttemptOutcome.*;
 
+import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -10,7 +11,8 @@ import lts.proto.*;
 
 /** One try of a durable step. It runs on the thread of its caller, so no compensation can overtake a try that has timed out. */
 final class StepTry {
-  private static final int MAX_RESULT_BYTES = 1 << 20;
+  /** The code of a step that has run, but whose result cannot be stored. */
+  static final String UNSTORABLE = "RESULT_UNSTORABLE";
   /** A little more than the JobTracker keeps, so that it marks the text as truncated. */
   private static final int ERROR_LENGTH = 2_100;
 
@@ -33,7 +35,7 @@ final class StepTry {
   }
 
   /** Calls the work, and returns the report of its end. Throws if a stop or a cancel may have cut the work short. */
-  StepItem.Builder run(JobContext.StepWork<?> work) {
+  StepItem.Builder run(JobContext.StepWork<?> work, Type type) {
     var key = journal.keyOf(name);
     long beganAt = Time.now();
     var timer = new CompletableFuture<Void>();
@@ -48,11 +50,11 @@ final class StepTry {
     timer.cancel(false);
     var item = StepItem.newBuilder().setName(name).setDuration(Time.now() - beganAt);
     var isLate = end();
-    if (error == null && (isMarkedDone || job.isMarkedDone && !isLate)) return withResult(item, result);
+    if (error == null && (isMarkedDone || job.isMarkedDone && !isLate)) return withResult(item, result, type);
     journal.throwIfStopped();
     if (isLate) return item.setError(options.newFailure().setError(DurableStepError.newBuilder().setCode("STEP_TIMEOUT")
         .setMessage("timed out after " + options.timeoutMs + " ms, the executionTimeout of the step")));
-    if (error == null) return withResult(item, result);
+    if (error == null) return withResult(item, result, type);
     journal.throwIfCutOff();
     throwIfCancelled(error);
     return item.setError(failureOf(error));
@@ -91,15 +93,15 @@ final class StepTry {
     throw (CancellationException) new CancellationException("the thread of step " + name + " was interrupted").initCause(error);
   }
 
-  private StepItem.Builder withResult(StepItem.Builder item, Object result) {
+  private StepItem.Builder withResult(StepItem.Builder item, Object result, Type type) {
     try {
       PendingWork.refuse(result, "result", 0);
-      var json = result == null ? "" : ValidText.mended(job.mapper().write(result, "result"));
+      var json = result == null ? "" : ValidText.mended(job.mapper().write(result, type, "result"));
       int bytes = json.getBytes(StandardCharsets.UTF_8).length;
       var stored = StepResult.newBuilder();
-      return item.setResult(bytes > MAX_RESULT_BYTES ? stored.setOversizedBytes(bytes) : stored.setJson(json));
+      return item.setResult(bytes > Limits.RESULT_BYTES ? stored.setOversizedBytes(bytes) : stored.setJson(json));
     } catch (RuntimeException | StackOverflowError error) {
-      var problem = detailsOf(error);
+      var problem = detailsOf(error).setCode(UNSTORABLE);
       problem.setMessage("the step has run, but its result cannot be stored: " + problem.getMessage());
       return item.setError(options.newFailure().setError(problem).setHasRun(true));
     }

@@ -48,7 +48,7 @@ public final class Worker implements AutoCloseable {
     if (runners.containsKey(name)) throw new IllegalArgumentException("the type " + name + " has a runner already");
     return set(() -> runners.put(name, job -> {
       job.declaredRetries = type.template.fields().getMaxRetryTimes();
-      return handler.run((T) job.argument(type.payloadClass), job);
+      return handler.run((T) job.argument(type.payloadClass, type.removed), job);
     }));
   }
 
@@ -63,7 +63,7 @@ public final class Worker implements AutoCloseable {
   /** Registers code that may call {@link JobContext#step steps}, sleeps and waits. After each wait it runs again from the top. */
   @SuppressWarnings("unchecked")
   public <T> Worker durableRunner(JobType<T> type, JobType.Handler<T> handler) {
-    var durable = Durable.runner(this, job -> handler.run((T) job.argument(type.payloadClass), job));
+    var durable = Durable.runner(this, job -> handler.run((T) job.argument(type.payloadClass, type.removed), job));
     return runner(type, (payload, job) -> durable.run(job));
   }
 

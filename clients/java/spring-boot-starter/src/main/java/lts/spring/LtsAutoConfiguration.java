@@ -20,8 +20,7 @@ import org.springframework.context.annotation.Import;
     "org.springframework.boot.jackson2.autoconfigure.Jackson2AutoConfiguration"})
 @ConditionalOnProperty(name = "lts.enabled", matchIfMissing = true)
 @EnableConfigurationProperties(LtsProperties.class)
-@Import({JacksonCodecs.Jackson3.class, JacksonCodecs.Jackson2.class, HealthConfiguration.class, OpenTransactions.class,
-    SleepCommits.class})
+@Import({Jackson3Codec.class, Jackson2Codec.class, HealthConfiguration.class, OpenTransactions.class, SleepCommits.class})
 public class LtsAutoConfiguration {
   @Bean
   Observations ltsObservations(ObjectProvider<ObservationRegistry> registry) {

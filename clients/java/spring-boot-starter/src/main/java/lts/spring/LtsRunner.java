@@ -29,4 +29,10 @@ public @interface LtsRunner {
    * not be transactional itself; call transactional methods of other beans inside its steps.
    */
   boolean durable() default false;
+
+  /** The members that the method may drop from a payload. See {@link lts.JobType#removed}. */
+  String[] removed() default {};
+
+  /** Whether the method reads only a part of its payloads, so that it may drop any member. */
+  boolean partialPayload() default false;
 }

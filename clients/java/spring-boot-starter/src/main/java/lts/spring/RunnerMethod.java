@@ -3,6 +3,7 @@ package lts.spring;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -10,7 +11,10 @@ import java.util.concurrent.Flow;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import lts.DoNotRetry;
+import lts.Durable;
 import lts.JobContext;
+import lts.Runner;
+import lts.Worker;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.context.ApplicationContext;
 import org.springframework.core.GenericTypeResolver;
@@ -25,14 +29,17 @@ final class RunnerMethod {
   final String type;
   final String taskId;
   final boolean takesShards;
-  final boolean isDurable;
   /** Null without a schedule. */
   final LtsSchedule schedule;
 
   private final ApplicationContext context;
+  private final boolean isDurable;
   private final String beanName;
   private final Method method;
   private final List<Type> parameters;
+  private final List<String> removed;
+  /** The declared result, or the value of its future. */
+  private final Type resultType;
 
   RunnerMethod(ApplicationContext context, String beanName, Class<?> beanClass, Method method) {
     this.context = context;
@@ -47,13 +54,31 @@ final class RunnerMethod {
     takesShards = runner.shards()
         || schedule != null && (schedule.shards() > 0 || schedule.shardParameters().length > 0 || schedule.broadcast());
     parameters = Stream.of(method.getGenericParameterTypes()).map(each -> GenericTypeResolver.resolveType(each, beanClass)).toList();
+    removed = runner.partialPayload() ? List.of("*") : List.of(runner.removed());
+    var returned = GenericTypeResolver.resolveType(method.getGenericReturnType(), beanClass);
+    resultType = returnsFuture() && returned instanceof ParameterizedType future ? future.getActualTypeArguments()[0] : returned;
     checkSignature(beanClass);
   }
 
-  Object run(JobContext job) throws Exception {
+  Runner runnerIn(Worker worker) {
+    if (!isDurable) return this::run;
+    var durable = Durable.runner(worker, this::run);
+    return job -> {
+      // A refused payload must leave no failure in the journal.
+      argumentsOf(job);
+      return durable.run(job);
+    };
+  }
+
+  private Object[] argumentsOf(JobContext job) {
+    return parameters.stream().map(each -> each == JobContext.class ? job : job.argument(each, removed)).toArray();
+  }
+
+  private Object run(JobContext job) throws Exception {
     if (job.shard().getCount() > 1 && !takesShards)
       throw new DoNotRetry(this + " would do the whole work in each shard; use job.shardIndex(), and set shards = true");
-    var arguments = parameters.stream().map(each -> each == JobContext.class ? job : job.argument(each)).toArray();
+    var arguments = argumentsOf(job);
+    job.declareResult(resultType);
     var bean = context.getBean(beanName);
     var invocable = AopUtils.selectInvocableMethod(method, bean.getClass());
     ReflectionUtils.makeAccessible(invocable);
@@ -70,9 +95,13 @@ final class RunnerMethod {
     return "the method " + method.getName() + " of the bean " + beanName;
   }
 
+  private boolean returnsFuture() {
+    return Future.class.isAssignableFrom(method.getReturnType()) || CompletionStage.class.isAssignableFrom(method.getReturnType());
+  }
+
   private void checkSignature(Class<?> beanClass) {
     var result = method.getReturnType();
-    var isFuture = Future.class.isAssignableFrom(result) || CompletionStage.class.isAssignableFrom(result);
+    var isFuture = returnsFuture();
     var isReactive = Flow.Publisher.class.isAssignableFrom(result) || KotlinDetector.isSuspendingFunction(method)
         || ReactiveAdapterRegistry.getSharedInstance().getAdapter(result) != null;
     refuseIf(isReactive && !isFuture, "is reactive, so its work would never run; block, or return a CompletableFuture");

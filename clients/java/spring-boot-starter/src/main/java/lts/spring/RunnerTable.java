@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import lts.Durable;
 import lts.JobType;
 import lts.Runner;
 import lts.Worker;
@@ -43,7 +42,7 @@ final class RunnerTable {
   void addTo(Worker worker) {
     if (methods().stream().anyMatch(method -> method.takesShards)) worker.shards();
     var runners = new HashMap<RunnerMethod, Runner>();
-    for (var method : methods()) runners.put(method, method.isDurable ? Durable.runner(worker, method::run) : method::run);
+    for (var method : methods()) runners.put(method, method.runnerIn(worker));
     byType.forEach((type, byTask) -> worker.runner(JobType.of(type, Void.class), (none, job) -> {
       var fields = job.task().getJob();
       var taskId = fields.hasShard() ? fields.getRootRun().getTaskId() : fields.getTaskId();
