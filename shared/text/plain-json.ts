@@ -33,7 +33,7 @@ export function plainJson(
 }
 
 /** Names a value that JSON cannot represent. `value` is the given one after its `toJSON`. */
-export function lossyKindOf(given: unknown, value: unknown): string | undefined {
+function lossyKindOf(given: unknown, value: unknown): string | undefined {
   if (given instanceof Date && value === null) return 'an invalid Date';
   if (typeof value === 'number') return Number.isFinite(value) ? undefined : String(value);
   if (value === undefined || typeof value === 'string' || typeof value === 'boolean') return undefined;

@@ -3,7 +3,7 @@
  * checkpoint. So a step writes a few KiB besides its result, however long the run is. Only the checkpoint makes a chunk count.
  */
 import type { JournalChunk__Output } from '../grpc/generated/lts/v1/JournalChunk.ts';
-import { type Journal, type JournalEntry, jsonOfEntry } from './journal.ts';
+import { type Journal, type JournalEntry, jsonOfEntry, type Kinds } from './journal.ts';
 
 export type JournalChunk = JournalChunk__Output;
 
@@ -36,23 +36,29 @@ export function applyRecord(entries: Map<string, JournalEntry>, record: JournalR
 
 export function chunkOf(number: number, records: readonly JournalRecord[]): JournalChunk {
   const results: string[] = [];
+  // They follow the values, and are counted from the end.
+  const longKinds: string[] = [];
   const short = records.map((record) => {
-    const entry = record as JournalEntry;
-    const json = jsonOfEntry(entry);
-    if (json.length <= previewLength) return record;
+    let entry = record as JournalEntry;
+    const [json, kinds] = [jsonOfEntry(entry), JSON.stringify(entry.kinds) ?? ''];
+    if (kinds.length > previewLength) entry = { ...entry, kinds: -longKinds.unshift(kinds) };
+    if (json.length <= previewLength) return entry;
     results.push(entry.isJsonText ? JSON.stringify(json) : json);
-    return { ...record, value: json.slice(0, previewLength), chunk: number };
+    return { ...entry, value: json.slice(0, previewLength), chunk: number };
   });
-  return { number, records: JSON.stringify(short), results: `[${results.join(',')}]` };
+  return { number, records: JSON.stringify(short), results: `[${[...results, ...longKinds].join(',')}]` };
 }
 
 export function recordsOf({ records = '[]', results }: Partial<JournalChunk>): JournalRecord[] {
   const short = JSON.parse(records) as JournalEntry[];
   if (!results) return short;
-  const values = (JSON.parse(results) as unknown[]).values();
-  return short.map(({ chunk, ...record }) =>
-    chunk === undefined ? record : { ...record, value: values.next().value },
-  );
+  const all = JSON.parse(results) as unknown[];
+  const values = all.values();
+  return short.map(({ chunk, ...record }) => ({
+    ...record,
+    ...(chunk !== undefined && { value: values.next().value }),
+    ...(typeof record.kinds === 'number' && { kinds: all.at(record.kinds) as Kinds }),
+  }));
 }
 
 /** Returns a journal in format 1, of any size. Undefined if chunks are missing, as after an erasure, or unreadable. */

@@ -7,8 +7,16 @@
 export interface StepError {
   message: string;
   code?: string | number;
-  /** The error that the function has thrown, if this was its last try. */
-  cause?: { name: string; message: string; stack: string };
+  /** The error that the function has thrown, if this was its last try. Node.js adds its own simple fields. */
+  cause?: { name: string; message: string; stack: string; [field: string]: unknown };
+}
+
+/** What a part of a result was before it became JSON: a kind such as `Date`, the kinds of its members, or both with details. */
+export type Kinds = string | MemberKinds | [kind: string, members: MemberKinds, ...details: string[]];
+
+/** The kinds of those members that have any, by name or index. */
+export interface MemberKinds {
+  [name: string]: Kinds;
 }
 
 /** A step, sleep or wait. It has ended unless it has `until`. */
@@ -16,6 +24,8 @@ export interface JournalEntry {
   name: string;
   /** The result of a step, or the signal of a wait. */
   value?: unknown;
+  /** The kinds in a result of Node.js. In the records of a chunk, long ones are replaced by their index in its results. */
+  kinds?: Kinds | number;
   /** Whether `value` is the JSON text of the result. Parsing would change that, such as by rounding a number of 64 bits. */
   isJsonText?: true;
   /** The error of the last try of a step. */

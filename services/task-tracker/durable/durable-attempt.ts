@@ -23,6 +23,7 @@ import { noteCause } from '../run/noted-cause.ts';
 import { DoNotRetry, Outcome } from '../run/outcome.ts';
 import { endingOf } from '../run/settle.ts';
 import { JournalWriter } from './journal-writer.ts';
+import { restoredResult } from './step-values.ts';
 import { tryStep } from './try-step.ts';
 import { type StepContext, StepFailed } from './types.ts';
 import { PromiseUse } from './promise-use.ts';
@@ -134,6 +135,8 @@ export class DurableAttempt {
 
   /** Adds parts outside of steps. Like a step, they may make up for the failed parts that the runner has seen. */
   addParts<T>(add: () => Promise<T>, name = 'addParts'): Promise<T> {
+    // A `catch` must not begin work in an attempt that is ending.
+    if (this.#stop) return new Promise(() => undefined);
     const failures = this.#seenFailures.filter(hasFailedParts);
     return this.hold(failures.length === 0 ? add() : this.#journal.beforeStep(name, failures).then(add));
   }
@@ -164,8 +167,8 @@ export class DurableAttempt {
     const use = new PromiseUse(() => this.#schedule());
     const result = new Promise((resolve, reject) => {
       const settle = (entry: JournalEntry): void => {
-        const { value, error } = entry;
-        if (error === undefined) return resolve(value === undefined ? value : JSON.parse(jsonOfEntry(entry)));
+        const { error } = entry;
+        if (error === undefined) return resolve(this.#resultOf(entry));
         const failure = new StepFailed(name, error);
         this.#failures.push({ error: failure, use: this.#end ? undefined : use });
         // After the runner's end, a rejection would have no handler.
@@ -197,6 +200,18 @@ export class DurableAttempt {
   fail(error: Error): void {
     this.#stop ??= { error };
     this.#schedule();
+  }
+
+  #resultOf(entry: JournalEntry): unknown {
+    const value: unknown = entry.value === undefined ? undefined : JSON.parse(jsonOfEntry(entry));
+    return restoredResult(value, entry.kinds, (description) => {
+      // A runner may end with `return step(…)`.
+      if (this.#end && 'value' in this.#end) return;
+      const advice = 'use it inside the step, and return only the data that you need';
+      const error = new DoNotRetry(`step ${entry.name} has returned ${description}, which cannot be stored; ${advice}`);
+      this.fail(error);
+      throw error;
+    });
   }
 
   #checked(name: string, order: Order): Order {

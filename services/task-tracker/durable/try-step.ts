@@ -10,11 +10,14 @@ import { reportStepError } from '../run/hooks.ts';
 import type { JobContext } from '../run/job-context.ts';
 import { completed } from '../run/lazy-result.ts';
 import { DoNotRetry, Outcome, Postpone, RetryLater } from '../run/outcome.ts';
-import { resultJson } from '../run/result-json.ts';
 import type { RunnerContext } from '../run/runner.ts';
 import { endingOf } from '../run/settle.ts';
 import { minStopWaitMs } from '../session/stopping-runs.ts';
+import { storedResult } from './step-values.ts';
 import type { StepContext } from './types.ts';
+
+/** Maximum size of the further fields of an error, as JSON. */
+const maxFieldBytes = 2_048;
 
 export interface StepTry extends StepPolicy {
   name: string;
@@ -52,16 +55,10 @@ export async function tryStep(context: JobContext, step: StepTry): Promise<Journ
     context.signal.removeEventListener('abort', passAbort),
   );
   const mayBeCutShort = end.timeout !== undefined || (context.signal.aborted && (hasReadSignal || context.canSeeAbort));
-  let ending = 'error' in end ? end.error : endingOf(end.value);
-  if ('value' in end && ending === undefined && (!mayBeCutShort || step.isMarkedDone())) {
-    if (end.value instanceof Outcome) return { name, value: end.value.message };
-    try {
-      const json = resultJson(end.value, (text) => context.log.warn(`step ${name}: ${text}`));
-      return { name, value: json === '' ? undefined : JSON.parse(json) };
-    } catch (error) {
-      ending = error;
-    }
-  } else ending = end.timeout ?? ending;
+  const ownEnding = 'error' in end ? end.error : endingOf(end.value);
+  if ('value' in end && ownEnding === undefined && (!mayBeCutShort || step.isMarkedDone()))
+    return { name, ...storedResult(end.value instanceof Outcome ? end.value.message : end.value) };
+  const ending = end.timeout ?? ownEnding;
   context.signal.throwIfAborted();
   const entry = entryOfFailure(context, step, ending);
   // A step that only postpones itself uses no try.
@@ -105,6 +102,7 @@ async function endOfWork(
 function errorOf(ending: unknown, text: string): StepError {
   const { code } = (isError(ending) ? ending : {}) as { code?: unknown };
   const cause = isError(ending) && {
+    ...simpleFieldsOf(ending),
     name: String(ending.name),
     message: String(ending.message),
     stack: String(ending.stack),
@@ -114,6 +112,20 @@ function errorOf(ending: unknown, text: string): StepError {
     ...((typeof code === 'string' || Number.isFinite(code)) && { code: code as string | number }),
     ...(cause && { cause }),
   };
+}
+
+/** Returns the own fields of an error that fit. Nested ones are left out, because they may hold credentials. */
+function simpleFieldsOf(error: Error): Record<string, unknown> {
+  let room = maxFieldBytes;
+  const fields = Object.entries(Object.getOwnPropertyDescriptors(error)).flatMap(([name, { value, enumerable }]) => {
+    const isSimple = value === null || ['string', 'boolean'].includes(typeof value) || Number.isFinite(value);
+    if (!enumerable || !isSimple || ['name', 'message', 'stack'].includes(name)) return [];
+    const bytes = Buffer.byteLength(JSON.stringify([name, value]));
+    if (bytes > room) return [];
+    room -= bytes;
+    return [[name, value as unknown] as const];
+  });
+  return Object.fromEntries(fields);
 }
 
 function wishOf(ending: unknown): FailedTry['wish'] {

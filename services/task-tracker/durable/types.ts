@@ -5,14 +5,28 @@ import type { Duration } from '../../../shared/job/new-fields.ts';
 import { DoNotRetry, type Outcome, type RetryWhen } from '../run/outcome.ts';
 import type { RunnerContext } from '../run/runner.ts';
 
-/** A value as it comes back from JSON: a Date is a string. */
-export type AsJson<T> = T extends { toJSON(): infer Json }
-  ? Json
-  : T extends string | number | boolean | null | undefined
-    ? T
-    : T extends object
-      ? { [Name in keyof T]: T[Name] extends CallableFunction ? undefined : AsJson<T[Name]> }
-      : T;
+/** The result of a step as it is stored: an instance of another class becomes what its `toJSON` returns, or loses its methods. */
+export type AsJson<T> = T extends
+  | string
+  | number
+  | bigint
+  | boolean
+  | null
+  | undefined
+  | Date
+  | Error
+  | ArrayBuffer
+  | ArrayBufferView
+  ? T
+  : T extends { toJSON(): infer Json }
+    ? Json
+    : T extends ReadonlyMap<infer Key, infer Value>
+      ? Map<AsJson<Key>, AsJson<Value>>
+      : T extends ReadonlySet<infer Item>
+        ? Set<AsJson<Item>>
+        : T extends object
+          ? { [Name in keyof T]: T[Name] extends CallableFunction ? undefined : AsJson<T[Name]> }
+          : T;
 
 /** The argument of a step's function. */
 export interface StepContext {
@@ -91,8 +105,8 @@ export class StepFailed extends DoNotRetry {
   readonly step: string;
   /** The `code` of the step's error, if it had one. */
   readonly code: string | number | undefined;
-  /** A copy of the step's error, with its name, message, stack and code. */
-  declare cause?: Error;
+  /** A copy of the step's error, with its name, message, stack, and own fields that are no objects, such as `status`. */
+  declare cause?: Error & Record<string, unknown>;
 
   constructor(step: string, { message, code, cause }: StepError) {
     super(`step ${step} failed: ${message}`);

@@ -6,6 +6,9 @@ const maxDepth = 3;
 
 type Members = Record<PropertyKey, unknown>;
 
+/** Objects that must not be searched, because a read of their members fails the run. */
+export const opaque: WeakSet<object> = new WeakSet();
+
 /**
  * Returns a result whose work is done. If it contains promises, as from `items.map(async …)`, returns a promise of it with
  * their values. Throws DoNotRetry for a value whose work has not begun or not ended.
@@ -22,7 +25,7 @@ export function completed(value: unknown, depth = 0): unknown {
 
 function search(value: unknown, depth: number): unknown {
   if (depth === 0 && typeof value === 'function') refuse('a function', 'call it');
-  if (typeof value !== 'object' || value === null) return value;
+  if (typeof value !== 'object' || value === null || opaque.has(value)) return value;
   if (isPromiseLike(value)) return Promise.resolve(value).then((inner) => completed(inner, depth));
   const isList = Array.isArray(value);
   if (!isList) refuseLazy(value as Members, depth === 0);

@@ -8,8 +8,11 @@ export const maxSteps = 10_000;
 const smallBytes = 256;
 
 /** Returns the size of the results of some entries. */
-export function resultBytes(entries: readonly Pick<JournalEntry, 'value' | 'isJsonText'>[]): number {
-  return entries.reduce((sum, entry) => sum + Buffer.byteLength(jsonOfEntry(entry)), 0);
+export function resultBytes(entries: readonly Pick<JournalEntry, 'value' | 'isJsonText' | 'kinds'>[]): number {
+  return entries.reduce(
+    (sum, entry) => sum + Buffer.byteLength(jsonOfEntry(entry) + (JSON.stringify(entry.kinds) ?? '')),
+    0,
+  );
 }
 
 /** The place of a call among those of its run. */

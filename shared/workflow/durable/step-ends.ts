@@ -49,7 +49,12 @@ function cutCause({ cause }: StepError): Pick<StepError, 'cause'> {
   if (cause === undefined) return {};
   const { name, message, stack } = cause;
   return {
-    cause: { name: cut(name, 200), message: cut(message, maxErrorBytes), stack: cut(stack, 2 * maxErrorBytes) },
+    cause: {
+      ...cause,
+      name: cut(name, 200),
+      message: cut(message, maxErrorBytes),
+      stack: cut(stack, 2 * maxErrorBytes),
+    },
   };
 }
 

@@ -59,7 +59,6 @@ export const durablePrograms: Programs = {
     }),
     effects: ['query', 'call', 'book 7'],
     deployAt: 'call',
-    warning: /^step (query: .* a Function in parse|call: the whole result is dropped)/,
   },
   'signal-in-an-earlier-step': {
     runners: ({ act, durable, url }) => ({
