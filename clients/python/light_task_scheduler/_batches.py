@@ -85,7 +85,7 @@ def whole_results(results: list[PartResult], allow_truncated: bool = False) -> l
     """Refuses a truncated result, since work on a part of a list would succeed."""
     for part in results:
         if part.succeeded and not allow_truncated and truncated_kind(part.result) == "result":
-            raise DoNotRetry(f"the result of part {part.name} was truncated at 64 KiB; store it elsewhere")
+            raise DoNotRetry(f"the result of part {part.name} was truncated; store it elsewhere")
     return results
 
 

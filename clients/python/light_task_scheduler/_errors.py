@@ -64,6 +64,14 @@ class UnreadablePayload(DoNotRetry):
     """The payload does not fit a typed job, whose function has not begun. The job goes to other workers."""
 
 
+class UnknownMembers(UnreadablePayload):
+    """The function of a typed job would not get these members of its payload. The job waits for another worker."""
+
+    def __init__(self, job_type: str, paths: list[str]) -> None:
+        super().__init__(f"the type {job_type} lacks {', '.join(paths)}")
+        self.paths = paths
+
+
 class RetryLater(Exception):
     """Raise it in a runner to use a retry after `seconds`, or by the job's retry policy."""
 

@@ -1,36 +1,52 @@
 """Turns the result of a runner into text. Its type never fails work that is done."""
 
 import math
+import re
 from typing import Any
 
 from ._errors import DoNotRetry
-from ._link import Link
-from ._values import UnfinishedWork, convert, encode, plain_key
+from ._texts import mended
+from ._values import MAX_RESULT_BYTES, Json, UnfinishedWork, convert, encode, plain_key, sendable
 
-_MAX_NAMED_MEMBERS = 5
+# The JobTracker cuts a longer `message`.
+_MAX_MESSAGE_BYTES = 64 * 1024
+# Leaves room for the first line of a kept ending.
+_MAX_KEPT_BYTES = MAX_RESULT_BYTES + 512
+_SIZE_MARK = re.compile(r"\(of (\d+) bytes\)… \[truncated]\Z")
 
 
-def result_text(result: object, link: Link) -> str:
+def sendable_end(end: Json) -> Json:
+    """Returns the fields of EndTask. An error is cut, and a result is sent whole, or else only its size."""
+    is_success = end["outcome"] == "SUCCESS"
+    if not is_success and end.get("end_cause") != "END_CAUSE_OUTCOME_KEPT":
+        return {**end, "message": sendable(end["message"])}
+    text = mended(end["message"])
+    size = len(text.encode())
+    if size <= _MAX_MESSAGE_BYTES:
+        return {**end, "message": text}
+    if is_success and size > MAX_RESULT_BYTES:
+        mark = _SIZE_MARK.search(text[-64:])
+        return {**end, "message": "", "oversized_bytes": max(size, int(mark[1]) if mark else 0)}
+    if size > _MAX_KEPT_BYTES:
+        # It stays too large, so the next attempt reports the size in this mark.
+        text = f"{text.encode()[:_MAX_KEPT_BYTES].decode(errors='ignore')} (of {size} bytes)… [truncated]"
+    return {**end, "message": "", "result": text}
+
+
+def result_text(result: object) -> str:
     if result is None or isinstance(result, str):
         return result or ""
-    converter = _ResultConverter()
     try:
-        text = encode(converter.member(result, "result")).decode()
+        return encode(_ResultConverter().member(result, "result")).decode()
     except UnfinishedWork as error:
         # Other work may be done, so such a result must not cause a retry.
         raise DoNotRetry(f"the runner has returned, but its result cannot be stored: {error}") from error
-    if paths := converter.replaced:
-        named = ", ".join(paths[:_MAX_NAMED_MEMBERS]) + (", …" if len(paths) > _MAX_NAMED_MEMBERS else "")
-        link.log(f"stored as str() or null, for lack of a JSON form: {named}", "WARN")
-    return text
 
 
 class _ResultConverter:
     """Converts like `plain`, but replaces each member that it would refuse, unless that is unfinished work."""
 
     def __init__(self) -> None:
-        #: Paths of the replaced members.
-        self.replaced: list[str] = []
         self._ancestors: set[int] = set()
         # Values that contain themselves, by id. They become null, since such object graphs may hold credentials.
         self._circular: dict[int, object] = {}
@@ -41,12 +57,9 @@ class _ResultConverter:
         if id(value) in self._ancestors:
             self._circular[id(value)] = value
         if id(value) not in self._circular:
-            count = len(self.replaced)
             converted = self._converted(value, path)
             if id(value) not in self._circular:
                 return converted
-            del self.replaced[count:]
-        self.replaced.append(path)
         return None
 
     def _converted(self, value: object, path: str) -> Any:
@@ -59,7 +72,6 @@ class _ResultConverter:
         except UnfinishedWork:
             raise
         except Exception:
-            self.replaced.append(path)
             return None if isinstance(value, float) else _printed(value)
         finally:
             self._ancestors.remove(id(value))
@@ -70,7 +82,6 @@ class _ResultConverter:
         except UnfinishedWork:
             raise
         except Exception:
-            self.replaced.append(f"a key of {path}")
             return str(key)
 
 

@@ -11,15 +11,17 @@ from typing import Any
 
 from ._awaiting import resolve
 from ._connections import drop_broken_django_connections
-from ._errors import DoNotRetry, RetryLater, Sleep, Stopped, UnreadablePayload, deciding_error, members_of
+from ._errors import (
+    DoNotRetry, RetryLater, Sleep, Stopped, UnknownMembers, UnreadablePayload, deciding_error, members_of,
+)
 from ._hooks import Hooks
 from ._link import Emit, Link, current_link, interruption
 from ._logs import logger
 from ._own_tasks import package_of
-from ._results import result_text
+from ._results import result_text, sendable_end
 from ._task import Task
 from ._unawaited import watch_dropped_coroutines
-from ._values import Json, sendable, truncated_kind
+from ._values import Json, sendable
 
 
 class Runners:
@@ -58,7 +60,7 @@ class Runners:
             end.setdefault("end_cause", task._link.end_cause)
         if task._link.last_part:
             end["last_part"] = task._link.last_part
-        emit("end", {**end, "message": sendable(end["message"])})
+        emit("end", sendable_end(end))
 
     def _end_of(self, task: Task) -> Json:
         try:
@@ -79,6 +81,9 @@ class Runners:
         """Call it while the exception is being handled."""
         if isinstance(error, UnreadablePayload):
             logger.error("run %s cannot begin here: %s", task.instance_id, sendable(str(error)))
+            if isinstance(error, UnknownMembers):
+                paths = "\n".join(error.paths)
+                return {"outcome": "FAILED", "message": paths, "end_cause": "END_CAUSE_UNKNOWN_MEMBERS"}
             return {"outcome": "FAILED", "message": str(error), "end_cause": "END_CAUSE_UNREADABLE_PAYLOAD"}
         if isinstance(error, DoNotRetry):
             logger.error("run %s has failed: %s", task.instance_id, sendable(str(error)))
@@ -108,9 +113,6 @@ class Runners:
         """Calls the runner within its hooks. They see each failure, but cannot turn one into a success."""
         drop_broken_django_connections()
         task._transactions.begin()
-        for name, result_of_step in task.job.get("inputs", {}).items():
-            if kind := truncated_kind(result_of_step):
-                task.log(f"the {kind} of step {name} in the inputs was truncated at 64 KiB", "WARN")
         with contextlib.ExitStack() as hooks:
             hooks.callback(current_link.reset, current_link.set(task._link))
             for hook in chain.from_iterable(each._around_hooks for each in self.hooks):
@@ -126,7 +128,7 @@ class Runners:
                 return ""
             task._link.require_done()
             task._link.require_awaited()
-            text = result_text(result, task._link)
+            text = result_text(result)
         return text
 
 

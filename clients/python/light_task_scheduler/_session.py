@@ -270,7 +270,8 @@ class Session:
         for attempt, item in items.items():
             if len(items) == 1 and "outcome" in item and attempt.end and attempt.failures >= _MAX_TRIES:
                 outcome = "FAILED" if item["outcome"] == "SUCCESS" else item["outcome"]
-                message = f"a proxy refuses the result of {size} bytes, which begins: {item['message'][:200]}"
+                text = attempt.end.pop("result", item["message"])
+                message = f"a proxy refuses the result of {size} bytes, which begins: {text[:200]}"
                 attempt.end.update(outcome=outcome, message=message)
 
     def _plan_retry(self, attempt: Attempt, item: Json) -> None:

@@ -62,7 +62,7 @@ class _Inputs(dict[str, str]):
     def __getitem__(self, step: str) -> str:
         text = super().__getitem__(step)
         if truncated_kind(text) == "result":
-            raise DoNotRetry(f"the result of step {step} was truncated at 64 KiB; store large data elsewhere")
+            raise DoNotRetry(f"the result of step {step} was truncated; store large data elsewhere")
         return text
 
     def __iter__(self) -> Iterator[str]:

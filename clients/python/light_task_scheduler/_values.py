@@ -21,6 +21,8 @@ from typing import Any
 from ._texts import mended
 
 Json = dict[str, Any]
+#: Of a job, and of a durable step.
+MAX_RESULT_BYTES = 1024 * 1024
 _CUT_MARK = re.compile(r"(\((error )?of (?:\d+ bytes|unknown size)\))?… \[truncated]\Z")
 
 # Types whose str() is their whole value.

@@ -123,9 +123,9 @@ for call in (lambda: copy.submit([Line('x', now)]), lambda: copy.submit(), lambd
     );
   });
 
-  it('warn if a value would arrive as another class or with other members, and only then', async () => {
+  it('refuse a value that would arrive as another class or with other members, and only that', async () => {
     const code = `
-import dataclasses, enum, uuid, warnings
+import collections, dataclasses, enum, uuid, zoneinfo
 from typing import *
 record = lambda name, *fields, **options: dataclasses.make_dataclass(name, fields, frozen=True, **options)
 Created, Deleted = record('Created', ('id', int)), record('Deleted', ('id', int))
@@ -136,24 +136,62 @@ Colour = enum.Enum('Colour', dict(RED='red'), type=str)
 cases = [(Event, Created(7), Deleted(7)), (Created, Created(7), Admin(7, 1)), (Box, Box(Created(7)), Box(Deleted(7))),
   (dict[str, list[Event]], dict(a=[Created(7)]), dict(a=[Deleted(7)])), (set[Event], {Created(7)}, {Deleted(7)}),
   (Union[Created, Tagged], Tagged(7, 'tagged'), Deleted(7)), (Optional[Stamped], None, Stamped()), (Any, [1.5], Created(7)),
-  (Union[str, Colour], 'red', Colour.RED), (dict, {'7': 1}, {7: 1}), (Union[float, list], 7, (7,))]
+  (Union[str, Colour], 'red', Colour.RED), (dict, {'7': 1}, {7: 1}), (Union[float, list], 7, (7,)),
+  (Sequence[int], (7,), {7}), (Mapping[str, Any], collections.Counter('a'), dict(a=Decimal(1))),
+  (datetime, datetime(2026, 10, 25, 2, 30, tzinfo=zoneinfo.ZoneInfo('Europe/Berlin')), '2026-01-01')]
 for number, (hint, kept, changed) in enumerate(cases):
     def take(value: hint): pass
     job = app.job(f'take{number}')(take)
-    with app.testing(), warnings.catch_warnings(record=True) as warned:
+    with app.testing():
         job.submit(kept)
-        assert not warned, hint
-        job.submit(changed)
-    print(*(str(each.message).split(',')[0] for each in warned))
-@app.job('event', fields=dict(task_id='event'))
+        print(fails(lambda: job.submit(changed)).split(',')[0].split(';')[0].replace('would arrive ', ''))
+@app.job('event', retries=3)
 def event() -> Event: return Deleted(7)
+@app.job('loose')
+def loose() -> dict: return dict(size=(1, Decimal(2)))
 threading.Thread(target=app.worker().run, daemon=True).start()
-event.submit().result()`;
+print(fails(event.submit().result))
+print(loose.submit().result())`;
     const changes = ['value as Created', 'value as Created', 'value.event as Created', 'value[][] as Created'];
     changes.push('value with another value', 'value as Created', 'value.id with another value', 'value as dict');
     changes.push('value as str', 'a key of value as str', 'value as list');
-    expect(await lines('classes', code)).toEqual(changes.map((change) => `the job gets ${change}`));
-    expect(await suite.lts('job', 'logs', '--task-id', 'event', '--group', 'classes')).toContain('result as Created');
+    changes.push('value as AnySequence', 'value[] as str', 'value as datetime');
+    expect(await lines('classes', `logging.disable()${code}`)).toEqual([
+      ...changes.map((change) => `ChangedValue: ${change}`),
+      expect.stringMatching(/FAILED: the job has done its work.* result would arrive as Created/),
+      "{'size': [1, '2']}",
+    ]);
+  });
+
+  it('send only the members that their types read, and find those that they would drop', async () => {
+    const code = `
+import json
+from typing import *
+class User(TypedDict): id: int; name: NotRequired[str]
+class Scores(TypedDict, extra_items=Decimal): id: int
+class MoreScores(Scores): pass
+@dataclass
+class Box[Item]: item: Item
+@dataclass
+class Post: id: int; text: str = ''
+type Users = dict[str, list[User | None]]
+@app.job('mail')
+def mail(user: User, scores: MoreScores, limits: frozendict[str, int]): pass
+with app.testing() as submitted:
+    mail.submit(dict(name='a', password_hash='x', id=7), dict(id=1, math=Decimal('1.50')), frozendict(a=1))
+print(json.dumps(submitted[0]['payload']), submitted[0]['whole_payload'])
+@app.job('reads')
+def reads(users: Users, box: Box[User], either: User | Post, free: Any, scores: Scores): pass
+user = dict(id=1, age=2)
+payload = json.dumps(dict(users=dict(a=[user, None, user]), box=dict(item=user), either=dict(id=1, text='a'), free=user, scores=user, old=user))
+for removed in ([], ['users', 'box.item.age', 'ol']): print(*reads._signature.unknown_paths(payload.encode(), removed))
+print(fails(lambda: app.job('typo', removed='old')))`;
+    expect(await lines('members', code)).toEqual([
+      '{"user": {"name": "a", "id": 7}, "scores": {"id": 1, "math": "1.50"}, "limits": {"a": 1}} True',
+      'users.age box.item.age old',
+      'old',
+      ...having('give removed as a list'),
+    ]);
   });
 
   it('take a duration as a text or a timedelta wherever they take seconds', async () => {

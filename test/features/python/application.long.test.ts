@@ -108,29 +108,8 @@ asyncio.run(main())`;
   );
 });
 
-it('a model keeps its unset fields, and a submit warns if the job would get other values', async () => {
-  const code = `
-import datetime as dt, json, uuid, warnings, zoneinfo, pydantic as p
-from light_task_scheduler import App, Client
-app = App(Client(), 'models')
-class Patch(p.BaseModel):
-    id: uuid.UUID = p.Field(default_factory=uuid.uuid4)
-    name: str | None = None
-    email: str | None = None
-    times: dict[int, tuple[dt.datetime, float]] = {}
-class Admin(Patch): level: int = 1
-class Hidden(p.BaseModel): tenant: str = p.Field('default', exclude=True)
-@app.job('patch')
-def patch(given: list[Patch], hidden: Hidden | None = None): pass
-now = dt.datetime.now(zoneinfo.ZoneInfo('Asia/Shanghai'))
-with app.testing() as submitted, warnings.catch_warnings(record=True) as warned:
-    patch.submit([Patch(name=None, times={1: (now, 0.1)})], Hidden())
-    patch.submit([Admin()])
-    patch.submit([], Hidden(tenant='acme'))
-print(*submitted[0]['payload']['given'][0], *(str(each.message).split(',')[0] for each in warned), sep='; ')`;
-  expect(await start(['-c', code]).result()).toBe(
-    'id; name; times; the job gets given[] as Patch; the job gets hidden.tenant with another value\n',
-  );
+it('a model keeps its given fields, and a submit raises if the job would get other values', async () => {
+  expect(await start(['-B', join(packageRoot, 'test/features/python/programs/models.py')]).result()).toBe('');
 });
 
 it('typed jobs take the deferred annotations and the aliases of the newest Python, with or without Pydantic', async () => {

@@ -108,7 +108,7 @@ worker.run()`,
     expect(await run('map')).toEqual(['FAILED', expect.stringContaining('whose code has not run')]);
     expect(await run('future')).toEqual(['FAILED', expect.stringMatching(/^ZeroDivisionError/)]);
     expect(await run('forks')).toEqual(['SUCCEEDED', '-15']);
-    expect(await run('talks')).toEqual(['SUCCEEDED', expect.stringMatching(/^日{20000}/)]);
+    expect(await run('talks')).toEqual(['SUCCEEDED', '日'.repeat(300_000)]);
     expect(await suite.lts('job', 'logs', '--task-id', 'talks', '--group', 'outcomes')).toContain('line 999');
     const met = await Promise.all([1, 2, 3, 4].map((n) => run('meets', { task_id: `meets-${n}` })));
     expect(met.map(([state]) => state)).toEqual(Array(4).fill('SUCCEEDED'));

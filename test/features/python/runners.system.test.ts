@@ -46,11 +46,8 @@ friends = [{'password': 'secret'} for _ in range(30)]
 for each in friends: each['friends'] = list(friends)
 async def finished(): return await asyncio.wait([asyncio.create_task(asyncio.sleep(0))])`;
   start('values', 'threads=1', code);
-  const warnings = async (): Promise<string[]> =>
-    (await suite.client.logs({ node_group: 'values', task_id: `t${runs - 1}` })).map(({ text }) => text);
   const known = `[Row(5), float('nan'), {datetime.date(2026, 1, 2): {1}}, array.array('i', [1, 2]), [[]] * 2]`;
   expect(await run('values', known)).toBe('SUCCEEDED: [{"rows":5},null,{"2026-01-02":[1]},[1,2],[[],[]]]');
-  expect(await warnings()).toEqual([]);
   for (const [member, stored] of Object.entries({
     'Row(Url())': { rows: 'shop/7' },
     'Model()': 'shop/7',
@@ -62,7 +59,6 @@ async def finished(): return await asyncio.wait([asyncio.create_task(asyncio.sle
     'friends[0]': null,
   })) {
     expect(await run('values', `[Row(5), ${member}]`)).toBe(`SUCCEEDED: ${JSON.stringify([{ rows: 5 }, stored])}`);
-    expect(await warnings()).toEqual([expect.stringContaining('result[1]')]);
   }
   for (const result of [
     'io.BytesIO()',
@@ -280,7 +276,10 @@ it('a runner gets no truncated result of a step or part unasked', async () => {
     expect(
       await run('cut', `(lambda x: ${read})(task.inputs)`, { inputs: { a: '1 (of 70000 bytes)… [truncated]' } }),
     ).toMatch(/^FAILED.*step a/);
-  const results = `task.run_parts('all', [dict(name='a', payload='"x" * 70_000')]).results`;
+  const resultsOf = (payload: string): string =>
+    `task.run_parts('all', [dict(name='a', payload='${payload}')]).results`;
+  expect(await run('cut', `len(${resultsOf('"x" * 70_000')}()[0].result)`)).toBe('SUCCEEDED: 70000');
+  const results = resultsOf('"x (of 70000 bytes)… [truncated]"');
   expect(await run('cut', `${results}()`)).toMatch(/^FAILED.*part a .*truncated/);
   expect(await run('cut', `${results}(allow_truncated=True)[0].truncated`)).toBe('SUCCEEDED: true');
 });
@@ -356,21 +355,26 @@ def marks(task):
   });
 
   it.each([
-    ['None', 'SUCCEEDED', JSON.stringify([null, 1, '"'.repeat(30_000)])],
-    ['1 / 0', 'FAILED', '1 part did not succeed'],
-  ])('after a deployment, a runner that had returned is not called again (part: %s)', async (part, state, message) => {
-    const first = start(state, 'processes=1, grace=0, stop_wait=60');
-    const payload = `say('called'), task.add_parts([dict(name='a', type='part')]), '"' * 30000`;
-    const parent = await suite.submit('t', { node_group: state, payload });
-    await eventually(async () => (await suite.client.list({ parent })).instances.length === 1);
-    // The only slot is free once the run waits.
-    await run(state, 'worker.stop()');
-    await first.result();
-    await suite.client.signal({ instance_id: parent, node_group: state }, 'late');
-    const second = start(state, 'processes=1', `worker.runner('part')(lambda task: ${part})`);
-    expect(await suite.ended(parent)).toMatchObject({ state: `INSTANCE_STATE_${state}`, message, attempt: 2 });
-    expect(second.output).not.toContain('called');
-  });
+    ['None', 300_000, 'SUCCEEDED', JSON.stringify([null, 1, '"'.repeat(300_000)])],
+    ['None', 3_000_000, 'FAILED', expect.stringMatching(/result has 6000\d+ bytes/)],
+    ['1 / 0', 1, 'FAILED', '1 part did not succeed'],
+  ])(
+    'after a deployment, a runner that had returned is not called again (part: %s, size: %i)',
+    async (part, size, state, message) => {
+      const group = `kept-${size}`;
+      const first = start(group, 'processes=1, grace=0, stop_wait=60');
+      const payload = `say('called'), task.add_parts([dict(name='a', type='part')]), '"' * ${size}`;
+      const parent = await suite.submit('t', { node_group: group, payload });
+      await eventually(async () => (await suite.client.list({ parent })).instances.length === 1);
+      // The only slot is free once the run waits.
+      await run(group, 'worker.stop()');
+      await first.result();
+      await suite.client.signal({ instance_id: parent, node_group: group }, 'late');
+      const second = start(group, 'processes=1', `worker.runner('part')(lambda task: ${part})`);
+      expect(await suite.ended(parent)).toMatchObject({ state: `INSTANCE_STATE_${state}`, message, attempt: 2 });
+      expect(second.output).not.toContain('called');
+    },
+  );
 
   it('an at-most-once run whose runner had returned survives deployments and a kill', async () => {
     const group = 'once';

@@ -83,7 +83,7 @@ def sleeps(task: Task) -> object:
 def talks(task: Task) -> str:
     for number in range(1_001):
         task.log(f"line {number}")
-    return "日" * 1_000_000
+    return "日" * 300_000
 
 
 @worker.runner("meets")

@@ -24,7 +24,9 @@ async def results(channel, task):
     """The instances of all parts, after the last one has ended."""
     while await pages(channel, task, LIVE):
         await asyncio.sleep(0.05)
-    return await pages(channel, task, [])
+    # A list has only the beginning of a large result.
+    get = lambda part: AdminServiceStub(channel).GetInstance(admin.GetInstanceRequest(instance_id=part.instance_id))
+    return [(await get(part)).instance if part.truncated else part for part in await pages(channel, task, [])]
 
 
 async def pages(channel, task, states):

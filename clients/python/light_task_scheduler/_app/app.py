@@ -4,7 +4,7 @@ import asyncio
 import contextlib
 import inspect
 import threading
-from collections.abc import Callable, Coroutine, Iterable, Iterator
+from collections.abc import Callable, Coroutine, Iterable, Iterator, Sequence
 from functools import partial
 from typing import Any, Protocol, Unpack, overload
 
@@ -61,11 +61,16 @@ class App(Hooks):
         *,
         durable: bool = False,
         step_options: StepOptions | None = None,
+        removed: Sequence[str] = (),
+        partial_payload: bool = False,
         **options: Unpack[JobOptions],
     ) -> _JobDecorator:
         """Registers a function, which may be async. Its return is a success, and an exception uses a retry.
 
         A `durable` job has the steps, sleeps and waits of `current_job()`. Its steps default to `step_options`.
+
+        A worker passes a job on if its function would not get a member that a typed submit has sent. `removed` lists
+        the members that it may go without, such as "rows.note", and `partial_payload` allows that for all.
         """
         if not isinstance(job_type, str) or job_type in self._runners:
             raise ValueError('give each job a type of its own, as in @app.job("mail")')
@@ -74,6 +79,8 @@ class App(Hooks):
             raise TypeError('declare a schedule after its job, as in job.using(cron="0 3 * * *").schedule()')
         if step_options is not None and not durable:
             raise TypeError("only a job with durable=True has step_options")
+        if isinstance(removed, str) or not all(isinstance(each, str) for each in removed):
+            raise TypeError('give removed as a list of texts, such as ["legacy", "rows.note"]')
         step_timeout = policy_of(step_options or {}).timeout
 
         def register(function: Any) -> Any:
@@ -81,6 +88,7 @@ class App(Hooks):
             if step_timeout and not is_async:
                 raise TypeError("only the steps of an async job can have a timeout; a plain one cannot be cancelled")
             job: Any = (AsyncJob if is_async else Job)(self, function, fields)
+            job._removed, job._reads_part = tuple(removed), partial_payload
             if durable:
                 job._step_options = step_options or {}
                 self._durable_types.add(job_type)

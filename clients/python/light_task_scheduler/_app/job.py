@@ -2,14 +2,14 @@
 
 import copy
 import functools
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any, Unpack, cast
 
 from .._awaiting import resolve
 from .._durable.items import StepOptions
 from .._durable.journal import Journal
 from .._durable.steps import Steps
-from .._errors import DoNotRetry, Sleep, UnreadablePayload
+from .._errors import DoNotRetry, Sleep, UnknownMembers, UnreadablePayload
 from .._jobs import is_schedule
 from .._own_tasks import package_of
 from .._ended_parts import PartResult
@@ -39,6 +39,8 @@ class Job[**Arguments, Returned, Result]:
         self._defaults = fields
         # Only a durable job has them.
         self._step_options: StepOptions | None = None
+        self._removed: Sequence[str] = ()
+        self._reads_part = False
         self.type: str = fields["type"]
 
     def __call__(self, /, *args: Arguments.args, **kwargs: Arguments.kwargs) -> Returned:
@@ -53,7 +55,7 @@ class Job[**Arguments, Returned, Result]:
     def submit(self, /, *args: Arguments.args, **kwargs: Arguments.kwargs) -> Run[Result]:
         """Returns once the job is durable, or with `db` once it is inserted in that transaction.
 
-        Raises TypeError for arguments that do not fit their annotations.
+        Raises TypeError for arguments that do not fit their annotations, or would arrive changed.
         """
         return self._new_job(args, kwargs)._submit(self._app.client)
 
@@ -97,15 +99,17 @@ class Job[**Arguments, Returned, Result]:
         if not isinstance(ended, str) and not ended.succeeded:
             raise ValueError(f"run {ended.instance_id} has no result, because it has not succeeded: {text:.200}")
         if truncated_kind(text) == "result":
-            raise ValueError(f"the result of {self.type} was truncated at 64 KiB; store large data elsewhere")
+            raise ValueError(f"the result of {self.type} was truncated; store large data elsewhere")
         return cast(Result, self._signature.read_result(text))
 
     def _new_job(self, args: Any, kwargs: Any) -> NewJob[Result]:
-        payload = self._signature.write_arguments(args, kwargs)
-        return NewJob({**self._fields, "payload": payload, "content_type": "application/json"}, self._signature)
+        return NewJob({**self._fields, **self._signature.write_arguments(args, kwargs)}, self._signature)
 
     def _perform(self, task: Task) -> object:
         try:
+            if task.job.get("whole_payload") and not self._reads_part:
+                if unknown := self._signature.unknown_paths(task.payload, self._removed):
+                    raise UnknownMembers(self.type, unknown)
             arguments = self._signature.read_job(task.job, task.payload)
         except (TypeError, ValueError) as error:
             raise UnreadablePayload(f"the payload does not fit {self._fields['type']}: {error}") from error
@@ -117,7 +121,7 @@ class Job[**Arguments, Returned, Result]:
         except BaseException as error:
             self._warn_of_missing_retries(task, error)
             raise
-        return self._signature.write_result(result, functools.partial(task.log, level="WARN"))
+        return self._signature.write_result(result)
 
     def _warn_of_missing_retries(self, task: Task, error: BaseException) -> None:
         declared = self._fields.get("max_retry_times")

@@ -77,7 +77,7 @@ class Run[Result]:
 
     def _result_of(self, run: Json) -> Result:
         if run.get("truncated"):
-            raise ValueError(f"run {self.instance_id} has succeeded, but its result was truncated at 64 KiB")
+            raise ValueError(f"run {self.instance_id} has succeeded, but its result was truncated")
         return cast(Result, self._signature.read_result(run["message"]))
 
 

@@ -48,15 +48,17 @@ def _declared(client: Client, owner: str, revision: int, schedule: Json) -> Json
     try:
         return written_job(schedule)
     except UnclearTime:
-        job = written_job(schedule, is_stored=True)
-        stored = in_namespace(client._namespace, job)
-        request = dict(owner=owner, revision=revision, node_group=stored["node_group"], jobs=[stored])
-        request.update(dry_run=True, keep_unlisted=True, keep_edits=True)
-        reply = client.call("ScheduleService/ApplyDefinitions", request)
-        outcomes = {each["outcome"].removeprefix("DEFINITION_OUTCOME_") for each in reply.get("changes", ())}
-        if not reply.get("superseded") and not outcomes & {"UNCHANGED", "ENDED"}:
-            raise
-        return job
+        # A stored schedule may lack whole_payload, which is no change of its declaration.
+        for form in (schedule, {**schedule, "whole_payload": False}):
+            job = written_job(form, is_stored=True)
+            stored = in_namespace(client._namespace, job)
+            request = dict(owner=owner, revision=revision, node_group=stored["node_group"], jobs=[stored])
+            request.update(dry_run=True, keep_unlisted=True, keep_edits=True)
+            reply = client.call("ScheduleService/ApplyDefinitions", request)
+            outcomes = {each["outcome"].removeprefix("DEFINITION_OUTCOME_") for each in reply.get("changes", ())}
+            if reply.get("superseded") or outcomes & {"UNCHANGED", "ENDED"}:
+                return job
+        raise
 
 
 def _log_applied(owner: str, revision: int, result: Json) -> None:

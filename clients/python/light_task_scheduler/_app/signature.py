@@ -1,18 +1,17 @@
 """Maps the arguments of a function to a payload, and its return value to a result."""
 
 import annotationlib
-import contextlib
 import inspect
 import types
 import typing
-import warnings
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import cached_property
 from typing import Any
 
+from .._errors import DoNotRetry
 from .._values import Json, encode, truncated_kind
-from .changes import LostSecret, changes_between
-from .codec import parse_exactly, read_typed, write_typed
+from .changes import ChangedValue, require_unchanged, result_json
+from .codec import UnknownMember, parse_exactly, read_typed, unknown_in_record, write_typed
 
 # The content type of an item of for_each that is a string.
 _STRING_ITEM = "text/plain; item=string"
@@ -55,7 +54,7 @@ def _signature_of(function: Callable[..., object]) -> inspect.Signature:
 
 
 class JobSignature:
-    """The payload is a JSON object with a member for each argument. Unknown members are ignored."""
+    """The payload is a JSON object with a member for each argument."""
 
     def __init__(self, function: Callable[..., object]) -> None:
         self._function = function
@@ -65,16 +64,34 @@ class JobSignature:
             if each.kind not in (each.POSITIONAL_OR_KEYWORD, each.KEYWORD_ONLY):
                 raise TypeError(f"the parameter {each} of a job cannot be passed by its name")
 
-    def write_arguments(self, args: tuple[object, ...], kwargs: Json) -> bytes:
-        """Returns the payload, once it has been read as the worker will read it."""
+    def write_arguments(self, args: tuple[object, ...], kwargs: Json) -> Json:
+        """Returns the fields of a job for the payload, once that has been read as the worker will read it."""
         given = self._signature.bind(*args, **kwargs).arguments
-        payload = encode({name: write_typed(value, name) for name, value in given.items()})
-        read = self.read_arguments(payload)
-        changes = [each for name in given for each in changes_between(given[name], read[name], name)]
-        if lost := next((each for each in changes if isinstance(each, LostSecret)), ""):
-            raise TypeError(f"the job would get {lost}; let it look the secret up")
-        if changes:
-            warnings.warn(f"the job gets {changes[0]}", stacklevel=4)
+        members = {name: write_typed(value, name, "given") for name, value in given.items()}
+        fields = {"payload": self._checked_payload(members, given), "content_type": "application/json"}
+        if unknown := self._unknown_in(members):
+            for each in unknown:
+                del each.owner[each.name]
+            try:
+                fields["payload"] = self._checked_payload(members, given)
+            except (TypeError, ValueError):
+                # A validator reads members that the annotations lack, so no worker can tell which it would drop.
+                return fields
+        return {**fields, "whole_payload": True}
+
+    def unknown_paths(self, payload: bytes, removed: Sequence[str]) -> list[str]:
+        """Returns the members that the function would not get, except those in or below `removed`."""
+        prefixes = tuple(f"{each}." for each in removed)
+        paths = dict.fromkeys(each.path for each in self._unknown_in(parse_exactly(payload or b"{}")))
+        return [path for path in paths if not f"{path}.".startswith(prefixes)]
+
+    def _unknown_in(self, members: object) -> list[UnknownMember]:
+        return unknown_in_record(self._hints, members, "") if isinstance(members, dict) else []
+
+    def _checked_payload(self, members: Json, given: Json) -> bytes:
+        payload = encode(members)
+        for name, read in self.read_arguments(payload).items():
+            require_unchanged(given[name], read, name)
         return payload
 
     def read_arguments(self, payload: bytes) -> Json:
@@ -104,20 +121,17 @@ class JobSignature:
         is_optional = len(parameters) == 1 and parameters[0].default is not inspect.Parameter.empty
         return parameters[0].name if is_optional else ""
 
-    def write_result(self, result: object, warn: Callable[[str], None]) -> object:
+    def write_result(self, result: object) -> object:
         """Returns JSON, or the text of a function with `-> str`. The worker handles values without a JSON form."""
         if result is None or self._result_hint is str:
             return result
         try:
-            text = encode(write_typed(result, "result")).decode()
+            # Conditions of workflows and other languages read a result too, so it has the defaults of its models.
+            return result_json(result, self._result_hint, "result", "typed").decode()
+        except ChangedValue as error:
+            raise DoNotRetry(f"the job has done its work, but its result cannot be stored: {error}") from error
         except Exception:
             return result
-        # A result that does not fit its annotation raises in its reader, and must not fail finished work here.
-        with contextlib.suppress(Exception):
-            if self._result_hint is not Any:
-                if change := next(changes_between(result, self.read_result(text), "result"), ""):
-                    warn(f"the submitter gets {change}")
-        return text
 
     def read_result(self, text: str) -> Any:
         hint = self._result_hint

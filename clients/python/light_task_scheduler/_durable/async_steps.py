@@ -143,7 +143,7 @@ async def _try(
         return error_report(error, policy)
     except BaseException as error:
         return error
-    return steps.result_report(name, value, returns, policy)
+    return steps.result_report(value, returns, policy)
 
 
 def _end_of(trying: asyncio.Future[Json | BaseException]) -> Json | BaseException:

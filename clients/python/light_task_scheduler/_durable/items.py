@@ -3,18 +3,22 @@
 import math
 import re
 import traceback
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from datetime import datetime, timedelta
 from typing import Any, NamedTuple, TypedDict
 
-from .._app.codec import read_typed, write_typed
+from .._app.changes import result_json
+from .._app.codec import read_typed
 from .._app.options import fields_of
 from .._durations import Duration, seconds_of
 from .._errors import DoNotRetry, RetryLater, Sleep, deciding_error
 from .._jobs import milliseconds_at
-from .._values import Json, UnfinishedWork, encode, sendable
+from .._values import MAX_RESULT_BYTES, Json, UnfinishedWork, encode, sendable
 
-_MAX_RESULT_BYTES = 1024 * 1024
+#: The code of a step whose declared result cannot be stored.
+UNSTORABLE_CODE = "RESULT_UNSTORABLE"
+#: The only member of the JSON that stands for an undeclared result without a JSON form. It names the type.
+UNSTORABLE_MEMBER = "lts.unstorable"
 # The JobTracker keeps less of each text.
 _MAX_ERROR_LENGTH = 2_000
 # The JobTracker refuses times around 1970, which it takes for seconds. A time before this year is simply over.
@@ -67,18 +71,17 @@ def policy_of(options: Mapping[str, Any]) -> StepPolicy:
     return StepPolicy(fields, timeout or None, undoes)
 
 
-def result_report(value: object, warn: Callable[[str], None] | None = None) -> Json:
-    """With `warn`, a value without a JSON form is stored as None. Otherwise it fails the step."""
+def result_report(value: object, returns: Any = Any) -> Json:
     try:
-        text = b"" if value is None else encode(write_typed(value, "the result"))
+        text = b"" if value is None else result_json(value, returns, "the result", "given")
     except Exception as error:
-        if warn and not isinstance(error, UnfinishedWork):
-            kind = type(value).__name__
-            warn(f"its result of type {kind} has no JSON form, so the step returns None: {error}"[:_MAX_ERROR_LENGTH])
-            return result_report(None)
-        message = sendable(f"the step has run, but its result cannot be stored: {error}"[:_MAX_ERROR_LENGTH])
-        return {"error": {"error": {"message": message, "type": type(error).__name__}, "has_run": True}}
-    return {"result": {"oversized_bytes": len(text)} if len(text) > _MAX_RESULT_BYTES else {"json": text.decode()}}
+        if returns is not Any or isinstance(error, UnfinishedWork):
+            message = sendable(f"the step has run, but its result cannot be stored: {error}"[:_MAX_ERROR_LENGTH])
+            code = "" if returns is Any else UNSTORABLE_CODE
+            failure = {"message": message, "code": code, "type": type(error).__name__}
+            return {"error": {"error": failure, "has_run": True}}
+        text = encode({UNSTORABLE_MEMBER: type(value).__name__})
+    return {"result": {"oversized_bytes": len(text)} if len(text) > MAX_RESULT_BYTES else {"json": text.decode()}}
 
 
 def has_run(report: Json) -> bool:

@@ -57,7 +57,7 @@ class Journal:
         self.pending: set[str] = set()
         # The fields of EndTask, or the exception that ends the attempt.
         self._halt: Json | BaseException | None = None
-        self._has_code_ended = False
+        self.has_code_ended = False
         #: Is done once the attempt has halted and each call of a step or wait has ended.
         self.drained: Future[None] = Future()
         self.drained.set_running_or_notify_cancel()
@@ -205,7 +205,7 @@ class Journal:
         with self._changed:
             if raised is None and self._halt is None and self._running:
                 self._halt = DoNotRetry(f"the job returned before the end of step {min(self._running)}; await it")
-            self._has_code_ended = True
+            self.has_code_ended = True
             self._changed.notify_all()
             self._note_if_drained()
         self.drained.result()
@@ -254,7 +254,7 @@ class Journal:
 
     @property
     def _is_over(self) -> bool:
-        return self._halt is not None or self._has_code_ended
+        return self._halt is not None or self.has_code_ended
 
     def _raise_if_cut_off(self) -> None:
         """Checks a call that was made before any halt. A sleep lets it go on to its end, and other halts do not."""

@@ -15,9 +15,11 @@ from .._link import Link
 from .._step_try import StepTry, current_try
 from .._values import Json
 from .items import (
-    Received, StepPolicy, error_report, final_error_report, policy_of, received_of, result_report, wait_report,
+    UNSTORABLE_CODE, UNSTORABLE_MEMBER, Received, StepPolicy, error_report, final_error_report, policy_of, received_of,
+    result_report, wait_report,
 )
 from .journal import MAY_RUN, Journal, current_step
+from .unstorable import Unstorable
 
 
 class Steps:
@@ -61,11 +63,8 @@ class Steps:
             self.link.log(f"step {name}: {error}", "WARN")
             return final_error_report(str(error), "INVALID_ARGUMENT")
 
-    def result_report(self, name: str, value: object, returns: Any, policy: StepPolicy) -> Json:
-        def warn(text: str) -> None:
-            self.link.log(f"step {name}: {text}", "WARN")
-
-        report = result_report(value, warn if returns is Any else None)
+    def result_report(self, value: object, returns: Any, policy: StepPolicy) -> Json:
+        report = result_report(value, returns)
         return {**report, "undoes": True} if policy.undoes else report
 
     def record(self, name: str, report: Json, began_at: float) -> Json:
@@ -77,9 +76,14 @@ class Steps:
         return {"result": report.get("result", {}).get("json", ""), **answer}
 
     def result_of(self, name: str, answer: Json, returns: Any) -> Any:
+        if (failure := answer.get("error", {})).get("code") == UNSTORABLE_CODE:
+            self.journal.refuse(f"step {name}: {failure['message']}")
         text = succeeded(name, answer).get("result")
         try:
-            return read_typed(returns, parse_exactly(text or "null"), "the result")
+            value = parse_exactly(text or "null")
+            if isinstance(value, dict) and value.keys() == {UNSTORABLE_MEMBER}:
+                return Unstorable(self.journal, name, value[UNSTORABLE_MEMBER])
+            return read_typed(returns, value, "the result")
         except Exception as error:
             # The work is done, so no error handling of the job may undo it.
             self.journal.fail(TypeError(f"the stored result of step {name} does not fit its type: {error}"))
@@ -116,7 +120,7 @@ class Steps:
         if inspect.iscoroutine(value):
             value.close()
             self.journal.refuse(f"step {name} has returned a coroutine; in an async job, await astep")
-        return self.result_report(name, value, returns, policy)
+        return self.result_report(value, returns, policy)
 
 
 def succeeded(name: str, answer: Json) -> Json:

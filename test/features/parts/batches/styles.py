@@ -163,7 +163,7 @@ serve(
         toleratesFailure=tolerates_failure,
         region=lambda run: run.task.add_parts(charges(customers)),
         meter=lambda run: run.task.text(),
-        large=lambda run: "x" * 70_000,
+        large=lambda run: "x (of 70000 bytes)… [truncated]",
         bounce=lambda run: 1 / 0,
         charge=book,
         receipt=book,

@@ -10,13 +10,18 @@ from decimal import Decimal
 
 import pytest
 
-from light_task_scheduler import JobFailed, RetryLater, Sleep, StepFailed, current_job
+from light_task_scheduler import JobFailed, LtsError, RetryLater, Sleep, StepFailed, current_job
 
 
 @dataclass
 class Receipt:
     id: int
     total: Decimal
+
+
+@dataclass
+class Refund(Receipt):
+    reason: str
 
 
 def test_each_attempt_gets_the_same_types_and_sleeps_reach_no_hook_or_log(lts, app, effects, caplog):
@@ -86,7 +91,7 @@ def test_a_result_that_new_code_cannot_read_runs_no_refund(lts, app, effects):
 
 
 @pytest.mark.parametrize("call, code", [
-    (lambda run: run.step("nan", lambda key: float("nan"), returns=float), ""),
+    (lambda run: run.step("lazy", lambda key: map(print, [1])), ""),
     (lambda run: run.step("cut \ud83d", print), "INVALID_ARGUMENT"),
     (lambda run: run.step("x" * 2_000_000, print), "INVALID_ARGUMENT"),
     (lambda run: run.sleep("nap", "a week"), "INVALID_ARGUMENT"),
@@ -115,6 +120,10 @@ def test_bad_data_is_a_failed_step_in_each_attempt(lts, app, effects, call, code
     (lambda run: run.step("typo", print, retry=1), "no option of a step"),
     (lambda run: run.step("outer", lambda key: run.run_parts("inner", [])), "inside step outer"),
     (lambda run: run.save(1), "cannot save"),
+    (lambda run: run.step("nan", lambda key: float("nan"), returns=float), "its result cannot be stored"),
+    (lambda run: run.step("sub", lambda key: Refund(1, Decimal(1), "late"), returns=Receipt), "arrive as Receipt"),
+    (lambda run: run.step("pay", lambda key: object()).ok, "step pay has returned a value of type object"),
+    (lambda run: not run.step("pay", lambda key: object()), "step pay has returned a value of type object"),
 ])
 def test_a_mistake_fails_the_run_without_its_error_handling(lts, app, effects, call, advice):
     @app.job("order", durable=True, retries=3)
@@ -269,21 +278,27 @@ def test_the_error_of_an_unreadable_time_shows_it(lts, app, text):
         order.submit().result()
 
 
-def test_an_untyped_result_without_a_json_form_is_none(lts, app, note, effects):
+def test_an_untyped_result_without_a_json_form_may_be_ignored_or_returned(lts, app, note):
     @app.job("order", durable=True)
-    def order() -> None:
+    def order():
         run = current_job()
-        effects.extend([run.step("row", lambda key: object()), run.step("file", lambda key: b"\xff")])
-        effects.append(run.step("run", lambda key: note.using(delay="9d").submit("later")))
+        results = [run.step("row", lambda key: object()), run.step("file", lambda key: b"\xff")]
+        run.step("run", lambda key: note.using(delay="9d").submit("later"))
         run.sleep("nap", "1h")
+        return results
 
     with lts.worker(app):
         run = order.submit()
         lts.advance("1h")
-        run.result()
-    assert effects == [None] * 6
-    lines = lts.client.call("AdminService/ListLogs", {"instance_id": run.instance_id})["lines"]
-    warnings = [line["text"] for line in lines if line["level"] == "LOG_LEVEL_WARN"]
-    assert [text.split(" has ")[0] for text in warnings] == [
-        "step row: its result of type object", "step file: its result of type bytes", "step run: its result of type Run"
-    ]
+        assert run.result() == [None, None]
+    assert not lts.client.call("AdminService/ListLogs", {"instance_id": run.instance_id}).get("lines")
+
+
+def test_a_declared_result_that_cannot_be_stored_is_repeated_only_by_force(lts, app):
+    order = app.job("order", durable=True)(lambda: current_job().step("pay", lambda key: object(), returns=Receipt))
+    with lts.worker(app):
+        run = order.submit()
+        with pytest.raises(JobFailed, match="cannot be stored"):
+            run.result()
+        with pytest.raises(LtsError, match="has run, and would run again"):
+            lts.client.call("JobService/RetryJobs", {"instance_id": run.instance_id, "only_failed": True})

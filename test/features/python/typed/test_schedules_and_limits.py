@@ -46,7 +46,8 @@ def test_keep_edits(lts, app, note, effects, options, runs):
     assert len(effects) == runs
 
 
-def test_a_bare_number_passes_only_in_a_schedule_that_is_applied_unchanged(lts, app, note, effects):
+@pytest.mark.parametrize("is_whole", [True, False])
+def test_a_bare_number_passes_only_in_a_schedule_that_is_applied_unchanged(lts, app, note, effects, is_whole):
     lts.reset(now=new_year)
     daily = note.using(cron="0 8 * * *")
     daily.using(fields={"execution_timeout": 30_000}).schedule("tick")
@@ -55,6 +56,7 @@ def test_a_bare_number_passes_only_in_a_schedule_that_is_applied_unchanged(lts, 
     assert app.schedules.get("note") is None
     numbered = app._schedules.pop()
     daily.using(timeout="30s").schedule("tick")
+    app._schedules[-1]["whole_payload"] = is_whole
     app.apply("shop", 1)
     app._schedules[:] = [numbered]
     app.apply("shop", 2)
