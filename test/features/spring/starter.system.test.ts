@@ -123,11 +123,12 @@ it('drops no member and no subtype, with either Jackson and with the built-in ma
     expect.stringMatching(/^users .*"hash":"secret"/),
     'amounts ["is 100.00","is 0.00000010"]',
   ];
+  const named = ['alias 1 false', 'open {"note":2}'];
   const events = 'events [{"kind":"Paid","cents":1},{"kind":"Shipped","by":"li"}]';
   const linesOf = (group: string): unknown => output.match(new RegExp(`(?<=^> ${group} ).*`, 'gm'));
   const refusedNull = expect.stringContaining('Cannot map `null`');
-  expect.soft(linesOf('JsonMapper')).toEqual([...common, 'alias 1 false', refusedNull, events]);
-  expect.soft(linesOf('ObjectMapper')).toEqual([...common, 'alias 1 false', 'null 0 false', events]);
+  expect.soft(linesOf('JsonMapper')).toEqual([...common, ...named, refusedNull, events]);
+  expect.soft(linesOf('ObjectMapper')).toEqual([...common, ...named, 'null 0 false', events]);
   expect.soft(linesOf('String')).toEqual(common);
   const [nested, ofSubtype] = ['page.rows.note', 'byDay.currency'];
   expect(output.match(/(?<=does not know: ).*/g)).toEqual([nested, ofSubtype, nested, ofSubtype, nested]);

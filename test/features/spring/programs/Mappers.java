@@ -22,6 +22,7 @@ public class Mappers {
 
   record Page<T>(List<T> rows) {}
   record Row(int id) {}
+  record Open(int id, @JsonAnySetter Map<String, Object> others) {}
   record Purge(@JsonAlias("age") int days, boolean dryRun, @Nullable String note, @Nullable Page<Row> page) {}
 
   @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -72,6 +73,7 @@ public class Mappers {
 
   static void playJackson() {
     print("alias", whole("purge", "{\"age\":1}"));
+    print("open", whole("open", "{\"id\":1,\"note\":2}"));
     print("null", untyped("purge", "{\"days\":null}"));
     print("events", JobType.of("events", Events.class).job(new Events(Map.of("mon", List.of(new Paid(1), new Shipped("li"))))));
     offer(whole("events", "{\"byDay\":{\"mon\":[{\"cents\":1,\"kind\":\"Paid\",\"currency\":\"JPY\"}]}}"));
@@ -83,6 +85,10 @@ public class Mappers {
 
   @LtsRunner(value = "partial", partialPayload = true) int partial(Row row) {
     return row.id;
+  }
+
+  @LtsRunner("open") Object open(Open open) {
+    return open.others;
   }
 
   @LtsRunner("stored") String stored(JobContext job) {

@@ -1,6 +1,7 @@
 package lts.spring;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonAnySetter;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
@@ -68,6 +69,8 @@ final class Jackson2Codec extends JacksonCodec {
     if (!(found instanceof BeanDeserializerBase bean) || bean.getValueInstantiator().canCreateUsingDelegate()) return new Shape.Opaque();
     var description = mapper.getSerializationConfig().introspect(exact);
     var takesAnyName = context().getConfig().introspect(exact).findAnySetterAccessor() != null;
+    for (var parameters = bean.creatorProperties(); parameters.hasNext(); )
+      takesAnyName |= parameters.next().getAnnotation(JsonAnySetter.class) != null;
     if (takesAnyName || description.findAnyGetter() != null || description.getObjectIdInfo() != null) return new Shape.Opaque();
     var fields = new HashMap<String, String>();
     for (var each : description.findProperties()) {

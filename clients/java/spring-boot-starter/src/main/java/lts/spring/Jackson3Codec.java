@@ -1,6 +1,7 @@
 package lts.spring;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonAnySetter;
 import java.lang.reflect.Array;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
@@ -82,7 +83,9 @@ final class Jackson3Codec extends JacksonCodec {
       return new Shape.Items(exact.getContentType(), exact.isMapLikeType());
     if (!(found instanceof BeanDeserializerBase bean) || bean.getValueInstantiator().canCreateUsingDelegate()) return new Shape.Opaque();
     var description = mapper._serializationContext().introspectBeanDescription(exact);
-    var takesAnyName = bean.hasAnySetter();
+    var takesAnyName = context().introspectBeanDescription(exact).findAnySetterAccessor() != null;
+    for (var parameters = bean.creatorProperties(); parameters.hasNext(); )
+      takesAnyName |= parameters.next().getAnnotation(JsonAnySetter.class) != null;
     if (takesAnyName || description.findAnyGetter() != null || description.getObjectIdInfo() != null) return new Shape.Opaque();
     var fields = new HashMap<String, String>();
     for (var each : description.findProperties()) {
