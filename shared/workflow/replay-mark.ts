@@ -11,6 +11,6 @@ export function hasReplayMark(checkpoint: string): boolean {
 }
 
 /** Returns the runner's own value of a stored checkpoint. */
-export function withoutMarks(checkpoint: string): string {
+export function withoutMarkLines(checkpoint: string): string {
   return withoutHookMark(checkpoint).replace(markPattern, '');
 }

@@ -1,5 +1,5 @@
 import type { RunState__Output } from '../../../shared/grpc/generated/lts/v1/RunState.ts';
-import { hasReplayMark, withoutMarks } from '../../../shared/workflow/replay-mark.ts';
+import { hasReplayMark, withoutMarkLines } from '../../../shared/workflow/replay-mark.ts';
 import { hookMarkIn } from '../../../shared/shards/hook-mark.ts';
 import type { RawTask } from './work-session.ts';
 import type { TaskFacts } from '../run/run.ts';
@@ -111,7 +111,7 @@ export function readTasks(batch: TaskBatch, take: (facts: TaskFacts, job: Buffer
     };
     const state = batch.states?.get(facts.handle);
     if (state !== undefined) {
-      facts.state = { ...state, checkpoint: withoutMarks(state.checkpoint) };
+      facts.state = { ...state, checkpoint: withoutMarkLines(state.checkpoint) };
       facts.hookMark = hookMarkIn(state.checkpoint);
       if (hasReplayMark(state.checkpoint)) facts.hasReplayMark = true;
     }

@@ -1,6 +1,6 @@
 import { withValidText } from '../../../../shared/job/names/valid-text.ts';
 import type { Clock } from '../../../../shared/time/clock.ts';
-import { withoutMarks } from '../../../../shared/workflow/replay-mark.ts';
+import { withoutMarkLines } from '../../../../shared/workflow/replay-mark.ts';
 import type { CommitPipeline } from '../queue/commit-pipeline.ts';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.ts';
 import type { RunState } from '../../store/run-state-store.ts';
@@ -102,7 +102,7 @@ export class TaskSender {
     const { groups, directory } = this.#deps;
     // A worker without this tag would take a mark for a part of the checkpoint.
     const hidesMarks = state !== undefined && !worker.tags.has(markTags.onlyWaits);
-    const own = { job, state: hidesMarks ? { ...state, checkpoint: withoutMarks(state.checkpoint) } : state };
+    const own = { job, state: hidesMarks ? { ...state, checkpoint: withoutMarkLines(state.checkpoint) } : state };
     const completing = this.#complete(execution, own);
     if (completing === undefined) return this.#write(session, execution, own);
     execution.resending = true;

@@ -32,7 +32,7 @@ export interface LastAttempt {
   finish: Pick<Finish, 'next' | 'at' | 'end'>;
 }
 
-/** Callbacks for committed changes, connected in `wire-tracker.ts`. */
+/** Callbacks for committed changes, implemented in `core/commit-listener.ts`. */
 export interface CommitListener {
   /** Called when an instance became ready. */
   ready(group: GroupQueue, row: ReadyRow): void;

@@ -30,7 +30,7 @@ interface NamedSignal extends Pick<Signal, 'name' | 'value'> {
 
 type RunName = Pick<InstanceRow, 'id' | 'nodeGroup'>;
 
-/** A signal or a cancel for a step in another group, or for a run around it the signals that were seen or the rest of its key. */
+/** For a step in another group: a signal or a cancel. For an enclosing run: the signals that were seen, or how long its key rests. */
 export type SignalChange = RunName &
   ({ signal: NamedSignal } | { cancel: true } | { seen: string[] } | { rest: Pick<Rest, 'key' | 'until'> });
 

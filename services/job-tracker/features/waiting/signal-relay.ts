@@ -16,8 +16,9 @@ export type SignalRelayDeps = PassDeps & {
 };
 
 /**
- * Carries signals, cancels and rests between a workflow and its steps in groups of other trackers. Only an owner can write
- * the rows of a group, so a change waits in the catalog until that owner has read and applied it.
+ * Carries signals, cancels, and the time until which a key rests, between a workflow and its steps in groups of other
+ * trackers. Only an owner can write the rows of a group, so a change waits in the catalog until that owner has read and
+ * applied it.
  */
 export class SignalRelay {
   readonly #deps: SignalRelayDeps;

@@ -1,5 +1,5 @@
 /** The columns of an erased run in both stores. They keep what decides whether its work may run again. */
-import { withoutMarks } from '../../../../shared/workflow/replay-mark.ts';
+import { withoutMarkLines } from '../../../../shared/workflow/replay-mark.ts';
 import { erasedJob } from './erased-job.ts';
 import { policyOf, policyText } from './policy-text.ts';
 
@@ -16,7 +16,7 @@ export interface ContentColumns {
 
 /** Returns the new values. A checkpoint still shows that work was saved, and keeps its marks. */
 export function erasedColumns<Row extends ContentColumns>(row: Row): Row {
-  const saved = withoutMarks(row.checkpoint ?? '');
+  const saved = withoutMarkLines(row.checkpoint ?? '');
   const erased = {
     limitKey: undefined,
     placement: undefined,

@@ -1,4 +1,4 @@
-import { hasReplayMark, withoutMarks } from '../../../../shared/workflow/replay-mark.ts';
+import { hasReplayMark, withoutMarkLines } from '../../../../shared/workflow/replay-mark.ts';
 import { demandsPeriods } from '../placement-rule.ts';
 import { endCauseOf } from '../../../../shared/job/ends/end-cause.ts';
 import { outcomeOf } from './codes.ts';
@@ -86,7 +86,7 @@ export function toInstanceRow(
     row,
     namesOf(data.taskId, data.scheduledAt),
     dueOf(data.dueAt, data.scheduledAt),
-    runStateOf(data.checkpoint ? { checkpoint: withoutMarks(data.checkpoint), signals: data.signals } : data),
+    runStateOf(data.checkpoint ? { checkpoint: withoutMarkLines(data.checkpoint), signals: data.signals } : data),
   );
 }
 

@@ -11,7 +11,7 @@ import { answerAgain, answers, forget, ignore, isForgotten, storedId } from './k
 import { scheduleOf } from './live-schedules.ts';
 import { countsOf, leaveQueue } from './queued.ts';
 import type { TaskRow } from './writer-sql.ts';
-import { enqueue, factsOf, marksOf, noCounts, type WriterState } from './writer-state.ts';
+import { enqueue, factsOf, flagsOf, noCounts, type WriterState } from './writer-state.ts';
 import { addState } from './run-states.ts';
 
 /**
@@ -84,7 +84,7 @@ const replacedBy = (t: Admit) => ({
 
 /** Accepts a job whose task has a current instance. */
 function admitBeside(w: WriterState, t: Admit, seq: number, facts: Facts, task: TaskRow): AdmitOutcome {
-  const isRunning = w.sql.executing.get(task.seq) !== undefined || marksOf(w, task.seq)?.isHandedOver;
+  const isRunning = w.sql.executing.get(task.seq) !== undefined || flagsOf(w, task.seq)?.isHandedOver;
   if (t.waitsInLine || (task.nextSeq === null && isRunning && !t.ignoreOnExist)) {
     if (task.nextSeq !== null) w.sql.addToLine.run(facts.groupId, t.taskId, task.nextSeq);
     w.sql.setNext.run(seq, facts.groupId, t.taskId);
@@ -130,7 +130,7 @@ function isTooLate(w: WriterState, seq: number, now: number): boolean {
 function limitDebounce(w: WriterState, t: Admit, seq: number, replaced: number): { dueAt?: number } {
   const { maxDebounceMs } = t.policy;
   if (maxDebounceMs === undefined || w.sql.knowsAttempt.get({ seq: replaced, attempt: 1 })) return {};
-  const dueBy = marksOf(w, replaced)?.dueBy ?? (w.schedules.createdAt.get(replaced) ?? 0) + maxDebounceMs;
+  const dueBy = flagsOf(w, replaced)?.dueBy ?? (w.schedules.createdAt.get(replaced) ?? 0) + maxDebounceMs;
   w.states.setDueBy.run(seq, dueBy);
   w.hasStates = 1;
   if (t.dueAt <= dueBy) return {};

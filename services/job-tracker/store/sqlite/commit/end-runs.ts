@@ -5,7 +5,7 @@ import { endCurrent } from './end-queued.ts';
 import { storedId } from './known-ids.ts';
 import { runningOf, runsFrom, runsUpTo } from './live-schedules.ts';
 import type { LiveRun } from './schedule-sql.ts';
-import { factsOf, marksOf, type WriterState } from './writer-state.ts';
+import { factsOf, flagsOf, type WriterState } from './writer-state.ts';
 
 /** The task whose runs must end, and the reason. */
 interface Stop extends Omit<LeftRuns, 'nodeGroup'> {
@@ -74,7 +74,7 @@ function stopRun(w: WriterState, stop: Stop, run: LiveRun, stopped: Stopped): vo
 
 function isSpared(w: WriterState, { by }: Stop, { seq, taskKey }: LiveRun): boolean {
   if (by !== 'suspend') return false;
-  const marks = marksOf(w, seq);
+  const marks = flagsOf(w, seq);
   return isManual(taskKey) || Boolean(marks?.isAsleep || marks?.isHandedOver);
 }
 

@@ -3,7 +3,7 @@ import { heldByKeyUntil, type Hurry, type HurryOutcome } from '../../key-store.t
 import { heldUntil } from '../../schedule-store.ts';
 import { rulesOfKey } from './key-turns.ts';
 import { countsOf, leaveQueue } from './queued.ts';
-import { freshFactsOf, marksOf, newlyReady, putInQueue, type WriterState } from './writer-state.ts';
+import { freshFactsOf, flagsOf, newlyReady, putInQueue, type WriterState } from './writer-state.ts';
 
 /** Moves a queued run to the front. */
 export function hurry(w: WriterState, t: Hurry): HurryOutcome {
@@ -19,7 +19,7 @@ export function hurry(w: WriterState, t: Hurry): HurryOutcome {
   const placement = isReady ? 'ready' : dueAt === heldByKeyUntil ? 'heldByKey' : 'waiting';
   const counts = countsOf(w, seq, facts);
   const limits =
-    limitKey === undefined || marksOf(w, seq)?.isHandedOver
+    limitKey === undefined || flagsOf(w, seq)?.isHandedOver
       ? {}
       : rulesOfKey(w, groupId, limitKey, w.keys.stored.get(groupId, limitKey)).limits;
   const plan = planHurry({ placement, priority, attempts: counts.attempts }, limits);

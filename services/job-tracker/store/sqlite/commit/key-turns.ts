@@ -27,7 +27,7 @@ import type { Facts } from './facts-cache.ts';
 import type { KeyedRun, KeyFactsRow, NotedKey, ReadyFactsRow, StoredKey } from './key-sql.ts';
 import { storedId } from './known-ids.ts';
 import { countsOf, leaveQueue } from './queued.ts';
-import { factsOf, freshFactsOf, marksOf, newlyReady, noteKey, putInQueue, type WriterState } from './writer-state.ts';
+import { factsOf, freshFactsOf, flagsOf, newlyReady, noteKey, putInQueue, type WriterState } from './writer-state.ts';
 
 /** Returns the limits in force for a key with this row, and its rest. */
 export function rulesOfKey(
@@ -49,7 +49,7 @@ function limitsOfKey(w: WriterState, groupId: number, own: StoredKey | undefined
 /** Records the start of a run in its key, if it has one. */
 export function startInKey(w: WriterState, { seq, attempt, at }: Start, facts: Facts): void {
   const { groupId, limitKey: key, partition } = facts;
-  if (key === undefined || marksOf(w, seq)?.isHandedOver) return;
+  if (key === undefined || flagsOf(w, seq)?.isHandedOver) return;
   w.keys.setRunning.run(rankInKey(facts.priority, 1), groupId, facts.taskId);
   if (attempt > 1) w.keys.freeAtStart.run(groupId, key, seq);
   const stored = w.keys.stored.get(groupId, key);

@@ -4,7 +4,7 @@ import type { RunStateColumns } from '../../common/run-state-columns.ts';
 import { stateCodes } from '../../common/codes.ts';
 
 /** The columns of a state that decide about the place of its run. Flags are 0 or 1. */
-export interface RunMarks {
+export interface RunFlags {
   isAsleep: number;
   isHandedOver: number;
   dueBy: number | null;
@@ -13,7 +13,7 @@ export interface RunMarks {
 /** The statements for checkpoints, signals and sleep. */
 export interface RunStateSql {
   stored: Statement<[seq: number], RunStateColumns & { isAsleep: number; lastSave: number }>;
-  marks: Statement<[seq: number], RunMarks>;
+  marks: Statement<[seq: number], RunFlags>;
   handOver: Statement<[seq: number]>;
   setDueBy: Statement<[seq: number, dueBy: number]>;
   begin: Statement<[seq: number]>;

@@ -30,7 +30,7 @@ import {
   factsOf,
   type Freed,
   freshFactsOf,
-  marksOf,
+  flagsOf,
   newlyReady,
   noteKey,
   putInQueue,
@@ -186,7 +186,7 @@ export function promote(w: WriterState, t: Promote): PromoteOutcome {
     if (known === undefined) throw new Error(`instance ${row.seq} waits but is not stored`);
     const facts: Facts = known.dueAt === row.dueAt ? known : { ...known, dueAt: row.dueAt };
     w.facts.set(row.seq, facts);
-    if (row.attempts > 0 && marksOf(w, row.seq)?.isAsleep && isSuspended(w, facts)) {
+    if (row.attempts > 0 && flagsOf(w, row.seq)?.isAsleep && isSuspended(w, facts)) {
       moveWaiting(w, row.seq, facts, parkedUntil);
       continue;
     }

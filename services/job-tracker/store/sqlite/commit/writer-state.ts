@@ -10,7 +10,7 @@ import type { KeySql, NotedKey } from './key-sql.ts';
 import type { LateEnds } from '../search/late-ends.ts';
 import type { Names } from './names.ts';
 import { policyOf } from '../../common/policy-text.ts';
-import type { RunMarks, RunStateSql } from './run-state-sql.ts';
+import type { RunFlags, RunStateSql } from './run-state-sql.ts';
 import type { ScheduleSql } from './schedule-sql.ts';
 import type { Counts, WriterSql } from './writer-sql.ts';
 import { rankInKey } from '../../common/key-turn.ts';
@@ -75,7 +75,7 @@ export function freshFactsOf(w: WriterState, seq: number, partition: number): Fa
   return factsOf(w, seq, partition);
 }
 
-export function marksOf(w: WriterState, seq: number): RunMarks | undefined {
+export function flagsOf(w: WriterState, seq: number): RunFlags | undefined {
   return w.hasStates ? w.states.marks.get(seq) : undefined;
 }
 
@@ -102,7 +102,7 @@ export function indexInKey(w: WriterState, seq: number, facts: Facts, queue: Que
   if (limitKey === undefined) return;
   const dueAt = dueIn(queue, facts);
   const phase = queue === 'ready' ? queue : queue === 'heldByKey' ? 'held' : attempts > 0 ? 'retrying' : 'notDue';
-  const code = attempts > 0 && marksOf(w, seq)?.isHandedOver ? keyPhases.running : keyPhases[phase];
+  const code = attempts > 0 && flagsOf(w, seq)?.isHandedOver ? keyPhases.running : keyPhases[phase];
   w.keys.place.run(limitKey, code, rankInKey(priority, attempts), dueAt, groupId, facts.taskId);
   w.facts.set(seq, { ...facts, dueAt });
   if (phase !== 'notDue') noteKey(w, facts);
