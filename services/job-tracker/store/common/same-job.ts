@@ -1,5 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { withJobs } from '../../../../shared/workflow/with-jobs.ts';
 import { dataHashOf, erasedJob, isErasedJob } from './erased-job.ts';
 import { hashedTaskIds } from '../../../../shared/job/names/hashed-names.ts';
 import { withValidText } from '../../../../shared/job/names/valid-text.ts';
@@ -34,9 +36,12 @@ function contentOf(bytes: Buffer): { task_id: string; parent: object | null } {
     trace_parent: _trace,
     trace_state: _state,
     original_task_id: _original,
-    whole_payload: _whole,
     parent,
     ...content
-  } = decodeJob(withValidText(bytes));
+  } = withoutWholePayload(decodeJob(withValidText(bytes)));
   return { ...content, parent: parent && { ...parent, added_by: '' } };
+}
+
+function withoutWholePayload<T extends Job>(job: T): T {
+  return { ...job, whole_payload: false, workflow: job.workflow && withJobs(job.workflow, withoutWholePayload) };
 }
