@@ -44,12 +44,12 @@ export function restoredResult(value: unknown, kinds: JournalEntry['kinds'], ref
   const entries = (): [string, unknown][] => {
     const members = new Map(Object.entries(typeof value === 'object' ? (value ?? {}) : {}));
     for (const [name, each] of Object.entries(inner))
-      members.set(name, restoredResult(members.get(name), each, refuse));
+      if (each !== 'getter') members.set(name, restoredResult(members.get(name), each, refuse));
     return [...members];
   };
   switch (kind) {
     case '':
-      return Array.isArray(value) ? items(value) : Object.fromEntries(entries());
+      return Array.isArray(value) ? items(value) : withGetters(Object.fromEntries(entries()), inner, refuse);
     case 'undefined':
       return undefined;
     case 'NaN':
@@ -126,7 +126,26 @@ function storedObject(value: object): Stored {
   const type = (value.constructor as { name?: string } | undefined)?.name ?? 'Object';
   // Such an instance has only getters or private fields.
   if (members.length === 0 && type !== 'Object') return { ...unstorable(`an instance of ${type}`), value: {} };
-  return storedMembers(members);
+  const own = storedMembers(members);
+  const getters = gettersOf(value).filter((name) => !Object.hasOwn(value, name));
+  if (getters.length === 0) return own;
+  return { ...own, kinds: { ...Object.fromEntries(getters.map((name) => [name, 'getter'])), ...own.kinds } };
+}
+
+/** Lists the getters of an object's classes. They are not called, since they may have effects. */
+function gettersOf(object: object): string[] {
+  const prototype = Object.getPrototypeOf(object) as object | null;
+  if (prototype === null || Object.getPrototypeOf(prototype) === null) return [];
+  const own = Object.entries(Object.getOwnPropertyDescriptors(prototype)).filter(([, each]) => 'get' in each);
+  return [...own.map(([name]) => name), ...gettersOf(prototype)];
+}
+
+/** Makes the getters that were not stored refuse their use. */
+function withGetters(object: Members, kinds: MemberKinds, refuse: RefuseUse): Members {
+  for (const [name, kind] of Object.entries(kinds))
+    if (kind === 'getter')
+      Object.defineProperty(object, name, { get: () => refuse(`an instance with the getter ${name}`) });
+  return object;
 }
 
 function storedList(list: readonly unknown[]): { value: unknown[]; kinds?: MemberKinds } {

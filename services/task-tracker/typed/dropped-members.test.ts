@@ -2,11 +2,21 @@ import { randomUUID } from 'node:crypto';
 import { expect, it } from 'vitest';
 import { z } from 'zod';
 import { droppedMembers, isRemoved, unreadMembers } from './dropped-members.ts';
-import { Checker } from './schema.ts';
+import { Checker, type PayloadSchema } from './schema.ts';
 import { sentPayload } from './sent-payload.ts';
 
-const checkerOf = (schema: z.ZodType): Checker<unknown> => new Checker('purge', 'payload', schema);
+const checkerOf = (schema: PayloadSchema): Checker<unknown> => new Checker('purge', 'payload', schema);
 const id = z.object({ id: z.int() });
+/** A strict schema that quotes the value of an unknown member. */
+const quoting: PayloadSchema = {
+  '~standard': {
+    validate(value) {
+      const given = value as Record<string, unknown>;
+      const unknown = 'id' in given ? Object.keys(given).filter((name) => name !== 'id') : [];
+      return { issues: unknown.map((name) => ({ message: `received ${String(given[name])}`, path: [name] })) };
+    },
+  },
+};
 const renaming = z.preprocess(
   (old: { days?: number }) => ({ keep_days: old.days, ...old }),
   z.object({ keep_days: z.int() }),
@@ -35,7 +45,8 @@ it.each<[string, z.ZodType, object, string[]]>([
   expect(droppedMembers(checker, input, value).toSorted()).toEqual(expected);
 });
 
-it.each<[z.ZodType, object, string[]]>([
+it.each<[PayloadSchema, object, string[]]>([
+  [quoting, { id: 1, dry_run: true }, ['dry_run']],
   [z.object({ keep_days: z.int() }), { days: 3 }, ['days']],
   [id.strict(), { id: 1, dry_run: true }, ['dry_run']],
   [id.extend({ data: z.unknown(), tags: z.record(z.string(), z.any()) }), { data: { a: 1 }, tags: { b: 1 } }, []],

@@ -3,7 +3,7 @@
  * is dropped if the output lacks it, and stays the same when a symbol takes its place. Paths have no indexes of lists.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { Checker } from './schema.ts';
+import { type Checker, pathOf } from './schema.ts';
 
 type Members = Record<string, unknown>;
 
@@ -41,24 +41,35 @@ export function withoutDropped(checker: Checker<unknown>, input: unknown, output
 /** Returns the paths of the members that a schema has passed over, in objects of which it has read others. */
 export function unreadMembers(checker: Checker<unknown>, input: unknown): string[] {
   const visited: { path: string; unread: Set<string> }[] = [];
+  // A strict schema lists the members after it has read its own, and may read an unknown one for its message.
+  const readLate = new Set<string>();
   const watched = (value: unknown, path: string): unknown => {
     if (Array.isArray(value)) return value.map((item) => watched(item, path));
     if (!isPlain(value)) return value;
     const members = Object.entries(value).map(([name, each]) => [name, watched(each, joined(path, name))]);
     let unread: Set<string> | undefined;
+    let isListed = false;
     const note = (name: string | symbol): void => {
       // Libraries ask any value for these.
       if (typeof name === 'symbol' || (['then', 'constructor'].includes(name) && !Object.hasOwn(value, name))) return;
       if (unread === undefined) visited.push({ path, unread: (unread = new Set(Object.keys(value))) });
-      unread.delete(name);
+      if (unread.delete(name) && isListed) readLate.add(joined(path, name));
     };
     return new Proxy(Object.fromEntries(members) as Members, {
       get: (target, name): unknown => (note(name), Reflect.get(target, name)),
+      ownKeys: (target) => ((isListed = unread !== undefined), Reflect.ownKeys(target)),
       has: (target, name) => (note(name), Reflect.has(target, name)),
     });
   };
-  if (checker.validateQuietly(watched(input, '')) === undefined) return [];
-  return [...new Set(visited.flatMap(({ path, unread }) => Array.from(unread, (name) => joined(path, name))))];
+  const { issues } = checker.validateQuietly(watched(input, '')) ?? {};
+  if (issues === undefined) return [];
+  const refused = issues.map((issue) =>
+    pathOf(issue)
+      .filter((name) => !/^\d+$/.test(name))
+      .join('.'),
+  );
+  const passedOver = visited.flatMap(({ path, unread }) => Array.from(unread, (name) => joined(path, name)));
+  return [...new Set([...passedOver, ...refused.filter((path) => readLate.has(path))])];
 }
 
 /** Whether `removed` of a job type lists the member, or one around it. A `*` stands for any name. */

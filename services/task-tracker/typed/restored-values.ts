@@ -1,5 +1,7 @@
 /* JSON has a Date and a BigInt only as texts. A Standard Schema cannot be inspected, so its issues show where it wants them. */
 
+import { isRounded, parseExactly } from '../../../shared/text/exact-json.ts';
+
 export type Path = readonly string[];
 
 const dateForm = /^(?:\d{4}|[+-]\d{6})-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)$/;
@@ -18,7 +20,18 @@ export function asDate(value: unknown): unknown {
 
 /** Returns the Date or BigInt that a value stands for, or the value. */
 export function asDateOrBigInt(value: unknown): unknown {
+  // Other languages write 64 bits as a number.
+  if (Number.isSafeInteger(value)) return BigInt(value as number);
   return typeof value === 'string' && integerForm.test(value) ? BigInt(value) : asDate(value);
+}
+
+/** Parses JSON with texts of digits in place of the integers that a number would round. Undefined if it has none. */
+export function withExactIntegers(json: string): unknown {
+  if (!/(?<![\d.])\d{16,}(?![\d.eE])/.test(json)) return undefined;
+  const rounded: string[] = [];
+  const keep = (digits: string): string => (rounded.push(digits), digits);
+  const value = parseExactly(json, keep, (literal) => integerForm.test(literal) && isRounded(literal));
+  return rounded.length > 0 ? value : undefined;
 }
 
 /** Lists the paths of the values in plain objects and arrays that pass a test. It enters none with `toJSON`, which may have cycles. */

@@ -10,6 +10,7 @@ import {
   type Path,
   pathsWhere,
   valueAt,
+  withExactIntegers,
 } from './restored-values.ts';
 
 /** A schema of any library that implements Standard Schema, such as Zod, Valibot or ArkType. */
@@ -103,9 +104,12 @@ export class Checker<Output> {
    * Throws INVALID_ARGUMENT if a Date or BigInt would arrive as another value.
    *
    * @param output what the schema gives for the JSON of the given value
+   * @param mayBeText whether it may arrive as its text, where the schema takes that too
    */
-  requireUnchanged(given: unknown, json: string, output: unknown): void {
-    const lost = this.#findChanged(given, json, output);
+  requireUnchanged(given: unknown, json: string, output: unknown, mayBeText = false): void {
+    const lost = this.#findChanged(given, json, output).find(
+      (path) => !mayBeText || typeof valueAt(output, path) !== 'string',
+    );
     if (lost === undefined) return;
     const kind = valueAt(given, lost) instanceof Date ? 'Date' : 'BigInt';
     const arrival = typeof valueAt(output, lost) === 'string' ? 'a text' : 'another value';
@@ -115,22 +119,22 @@ export class Checker<Output> {
     );
   }
 
-  /** Returns the path of a Date or BigInt for which the schema gives another value if it has travelled as JSON. */
-  #findChanged(given: unknown, json: string, output: unknown): Path | undefined {
+  /** Returns the paths of each Date or BigInt for which the schema gives another value if it has travelled as JSON. */
+  #findChanged(given: unknown, json: string, output: unknown): Path[] {
     const watched = pathsWhere(given, isDateOrBigInt);
-    if (watched.length === 0) return undefined;
+    if (watched.length === 0) return [];
     // A schema may change its input, so it gets a copy.
     const validateCopy = (): Validated<Output> | undefined =>
       this.validateQuietly(convertedAt(fromJson(json), watched, asDateOrBigInt));
     const direct = validateCopy();
-    if (direct === undefined || direct.issues) return undefined;
+    if (direct === undefined || direct.issues) return [];
     const differsIn = (other: unknown, path: Path): boolean =>
       !isDeepStrictEqual(valueAt(direct.value, path), valueAt(other, path));
     const changed = watched.filter((path) => differsIn(output, path));
-    if (changed.length === 0) return undefined;
+    if (changed.length === 0) return [];
     // A transform may give another value at each call.
     const again = valueAt(validateCopy(), ['value']);
-    return changed.find((path) => !differsIn(again, path));
+    return changed.filter((path) => !differsIn(again, path));
   }
 
   validateAsIs(value: unknown): Validated<Output> | Promise<Validated<Output>> {
@@ -139,7 +143,14 @@ export class Checker<Output> {
 
   /** Returns the output for a JSON text. Throws INVALID_ARGUMENT. */
   read(json: string): Output {
-    return this.accept(fromJson(json)).value;
+    const exact = this.exactReading(json);
+    const checked = exact === undefined ? undefined : this.validate(exact);
+    return checked && 'value' in checked && !checked.issues ? checked.value : this.accept(fromJson(json)).value;
+  }
+
+  /** Returns the reading of a JSON text that a schema gets first, if it has integers that a number would round. */
+  exactReading(json: string): unknown {
+    return this.#schema && withExactIntegers(json);
   }
 
   /** Returns the output for a JSON value, and the input that the schema has accepted. Throws INVALID_ARGUMENT. */
@@ -169,6 +180,6 @@ export function fromJson(json: string): unknown {
   return json === '' ? undefined : JSON.parse(json);
 }
 
-function pathOf({ path = [] }: Issue): Path {
+export function pathOf({ path = [] }: Issue): Path {
   return Array.from(path, (each) => String(typeof each === 'object' ? each.key : each));
 }

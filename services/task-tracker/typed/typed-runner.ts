@@ -10,9 +10,9 @@ import { toPlain } from '../run/json-text.ts';
 import type { Runner, RunnerContext } from '../run/runner.ts';
 import { endingOf } from '../run/settle.ts';
 import { UnreadablePayload } from '../run/unreadable-payload.ts';
-import { droppedMembers, unreadMembers } from './dropped-members.ts';
+import { droppedMembers, unreadMembers, withoutDropped } from './dropped-members.ts';
 import { forRun } from './generated-values.ts';
-import type { Checker } from './schema.ts';
+import { type Checker, fromJson } from './schema.ts';
 
 /** How a job type reads its payloads. */
 export interface PayloadReader<Output> {
@@ -32,7 +32,7 @@ export async function payloadOf<Output>(
     'hasCalls' in context ? firstRunOf(unwatched(context as JobContext), failedId) : (failedId ?? context.instanceId);
   const isWhole = (context.job as Partial<DecodedJob>).fields?.whole_payload;
   let problem: string | undefined;
-  for (const input of readingsOf(context, checker.type)) {
+  for (const input of readingsOf(context, checker)) {
     const checked = await checker.validate(input);
     if (isWhole && typeof input === 'object') {
       const lost = checked.issues
@@ -48,7 +48,7 @@ export async function payloadOf<Output>(
   throw new UnreadablePayload(problem ?? '');
 }
 
-/** Returns the JSON of a runner's result. Throws DoNotRetry if it does not fit, since the work is done. */
+/** Returns the JSON of a runner's result, without members that the schema drops. Throws DoNotRetry if it does not fit, since the work is done. */
 export async function storedResult(
   checker: Checker<unknown>,
   returned: unknown,
@@ -58,9 +58,11 @@ export async function storedResult(
   if (endingOf(given) !== undefined) return given;
   const value = given instanceof Outcome ? await valueIn(checker, given.message) : given;
   try {
-    const json = jsonOf(value);
-    const output = checker.read(json);
-    if (json !== '') checker.requireUnchanged(value, json, output);
+    const all = jsonOf(value);
+    const { input, value: output } = checker.accept(fromJson(all));
+    if (all !== '') checker.requireUnchanged(value, all, output, true);
+    const kept = withoutDropped(checker, input, output) ?? input;
+    const json = kept === input ? all : jsonOf(kept);
     return given instanceof Outcome ? Outcome.success(json) : json;
   } catch (error) {
     // A runner that stops halfway has no result.
@@ -130,16 +132,19 @@ function failureIn({ inputs }: RunnerContext): Failure {
 }
 
 /** Returns the values that the payload may mean, the likelier first. Strings from earlier steps come without quotes. */
-function readingsOf({ job, inputs }: RunnerContext, type: string): unknown[] {
+function readingsOf({ job, inputs }: RunnerContext, checker: Checker<unknown>): unknown[] {
   const isString = job.contentType === stringItemType;
   // Reading a truncated input by its name would throw.
   const isInput =
     job.payload.length > 0 &&
     Object.values(Object.getOwnPropertyDescriptors(inputs)).some(({ value }) => value === job.text());
   try {
-    return isString ? [job.text(), job.json()] : isInput ? [job.json(), job.text()] : [job.json()];
+    const parsed: unknown = job.json();
+    const exact = checker.exactReading(job.text().trimStart());
+    const values = exact === undefined ? [parsed] : [exact, parsed];
+    return isString ? [job.text(), ...values] : isInput ? [...values, job.text()] : values;
   } catch (error) {
     if (isString || isInput) return [job.text()];
-    throw new UnreadablePayload(`the payload of ${type} is no JSON: ${messageOf(error)}`);
+    throw new UnreadablePayload(`the payload of ${checker.type} is no JSON: ${messageOf(error)}`);
   }
 }

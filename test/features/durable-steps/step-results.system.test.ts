@@ -19,6 +19,14 @@ class Money {
   }
 }
 
+class Invoice {
+  net = 100;
+
+  get gross(): number {
+    return this.net * 1.19;
+  }
+}
+
 const rows = (count: number): object[] =>
   Array.from({ length: count }, (_, id) => ({ id: BigInt(id), paidAt: id % 2 ? new Date(id) : null }));
 
@@ -70,6 +78,7 @@ it('a journal has plain JSON, and long kinds stay out of the records of a chunk'
 describe.each<[string, () => unknown, (result: never) => unknown]>([
   ['an instance of Response', () => new Response('paid'), (reply: Response) => reply.ok],
   ['an instance of Money', () => ({ price: new Money() }), ({ price }: { price: object }) => ({ ...price })],
+  ['an instance with the getter gross', () => new Invoice(), ({ gross }: Invoice) => gross],
   ['a function', () => ({ parse: Number }), ({ parse }: { parse: () => unknown }) => parse()],
   ['a value that is circular', () => ({ config: { token: 'hunter2' }, request }), (reply: object) => 'data' in reply],
 ])('a result with %s', (description, work, use) => {

@@ -239,3 +239,23 @@ it('a job that fails without the retries of its type says so in its log', async 
   const logs = await Promise.all(runs.map((run) => lts.client.logs(run)));
   expect(logs.map((lines) => lines.filter(({ text }) => hint.test(text)).length)).toEqual([1, 1, 1, 0, 0, 0]);
 });
+
+it('an id of 64 bits from another language keeps its digits', async () => {
+  const payload = z.object({ id: z.bigint(), coerced: z.coerce.bigint(), small: z.bigint() });
+  const user = jobType({ type: 'user', node_group, payload, result: z.bigint() });
+  const arrived: unknown[] = [];
+  const { client } = (await scene(() => user.runner((got) => (arrived.push(got), got.id)))).lts;
+  const text = '{"id":1152921504606846977,"coerced":1152921504606846977,"small":7}';
+  await client.run({ task_id: 'from-go', node_group, type: 'user', payload: text });
+  expect(arrived).toEqual([{ id: 1152921504606846977n, coerced: 1152921504606846977n, small: 7n }]);
+  expect(user.result({ state: 'SUCCEEDED', message: '1152921504606846977' })).toBe(1152921504606846977n);
+});
+
+it('a result has only the members that its schema reads, and a loose one has a Date as its text', async () => {
+  const row = { id: 1, created: new Date(0) };
+  const strict = jobType({ type: 'strict', node_group, result: z.object({ id: z.int() }) });
+  const loose = jobType({ type: 'loose', node_group, result: z.looseObject({ id: z.int() }) });
+  const { client } = (await scene(() => ({ ...strict.runner(() => row), ...loose.runner(() => row) }))).lts;
+  expect((await client.run(strict.job({}))).message).toBe('{"id":1}');
+  expect((await client.run(loose.job({}))).message).toBe('{"id":1,"created":"1970-01-01T00:00:00.000Z"}');
+});

@@ -431,7 +431,7 @@ export class WorkerDirectory {
       this.#forgetIfEmpty(worker.group);
       if (workers.all.size > 0) this.#events.slotsChanged(worker.group);
     };
-    this.#clock.after(Math.min(this.#settings.graceMs, maxReturnMs), forget, { unref: true });
+    this.#clock.after(Math.min(this.#settings.graceMs, maxReturnMs), forget, { unref: true, exact: true });
   }
 
   #partitionOf(worker: Worker): number {
