@@ -1,4 +1,4 @@
-"""Turns the result of a runner into text. Its type never fails work that is done."""
+"""Turns the result of a runner into text. The type of an undeclared result never fails work that is done."""
 
 import math
 import re

@@ -163,6 +163,51 @@ print(loose.submit().result())`;
     ]);
   });
 
+  it('get the standard types back from a step without returns, in each attempt', async () => {
+    const code = `
+import datetime as dt, enum, fractions, ipaddress, pathlib, uuid, zoneinfo
+class Plan(enum.Enum): PRO = 'pro'
+now = datetime.now(dt.UTC)
+values = [Decimal('19.90'), now, now.date(), now.time(), dt.timedelta(days=-1, microseconds=1), uuid.uuid4(), b'%PDF\\xff',
+  datetime(2026, 10, 25, 2, 30, fold=1, tzinfo=zoneinfo.ZoneInfo('Europe/Berlin')), bytearray(b'a'), pathlib.Path('a'), {(1, 'a')},
+  frozenset([7]), {7: [now.date()]}, Plan.PRO, fractions.Fraction(1, 3), ipaddress.ip_address('::1'), {'lts.date': 'mine'}]
+@app.job('kinds', durable=True)
+def kinds() -> str:
+    run = current_job()
+    assert repr(got := run.step('all', lambda key: values)) == repr(values), got
+    line = run.step('line', lambda key: Line(Decimal('0.10'), now), **(dict(returns=Line) if run.attempt > 1 else {}))
+    print(run.attempt, line == (Line(Decimal('0.10'), now) if run.attempt > 1 else dict(total=Decimal('0.10'), at=now)))
+    run.sleep('replay', '2s')
+    return got[0] * 2
+threading.Thread(target=app.worker().run, daemon=True).start()
+print(kinds.submit().result())`;
+    expect(await lines('kinds', code)).toEqual(['1 True', '2 True', '39.80']);
+  });
+
+  it('fail without a retry if a declared result cannot be stored or does not fit, and only then', async () => {
+    const code = `
+from collections.abc import Awaitable
+logging.disable()
+cases = [(dict[str, float], dict(mean=float('nan'))), (Line, dict(totl=1)), (Line, None), (str, 7), (list, [object()]),
+  (None, 7), (object, float('nan')), (Awaitable[int], 7), (int | None, None)]
+def job_of(number, hint, value):
+    def give() -> hint: return value
+    return app.job(f'give{number}', retries=3)(give)
+jobs = [job_of(number, *case) for number, case in enumerate(cases)]
+threading.Thread(target=app.worker().run, daemon=True).start()
+for run in [job.submit() for job in jobs]: print(fails(run.result), run.status().attempt)`;
+    const failed = (problem: string): unknown =>
+      expect.stringMatching(`FAILED: the job has done its work, but its result ${problem}.* 1$`);
+    expect(await lines('declared', code)).toEqual([
+      failed('cannot be stored: .* is nan'),
+      failed('does not fit its type: .*total'),
+      failed('does not fit its type: result is None'),
+      failed('does not fit its type: result is of type int'),
+      failed('cannot be stored: .* type object'),
+      ...Array<string>(4).fill('None 1'),
+    ]);
+  });
+
   it('send only the members that their types read, and find those that they would drop', async () => {
     const code = `
 import json

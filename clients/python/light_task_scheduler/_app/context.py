@@ -109,8 +109,8 @@ class JobContext:
     def step(self, name: str, work: Callable[[str], object], *, returns: Any = Any, **options: Any) -> Any:
         """Calls `work` with the idempotency key of the step, unless an earlier attempt has stored its result.
 
-        Returns the result as the type `returns`, or else as plain JSON. Using a result that has no JSON form fails
-        the run. Raises StepFailed after the last try.
+        Returns the result as the type `returns`, or else with dicts for its dataclasses and models. Using a result
+        that cannot be stored fails the run. Raises StepFailed after the last try.
         """
         # A thread of the job's own pool has no current job.
         with contextlib.nullcontext() if _current_task.get() is self._task else job_scope(self._task):

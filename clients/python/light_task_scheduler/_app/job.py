@@ -121,7 +121,8 @@ class Job[**Arguments, Returned, Result]:
         except BaseException as error:
             self._warn_of_missing_retries(task, error)
             raise
-        return self._signature.write_result(result)
+        # A durable job that is suspended has no result.
+        return None if task._link.ending else self._signature.write_result(result)
 
     def _warn_of_missing_retries(self, task: Task, error: BaseException) -> None:
         declared = self._fields.get("max_retry_times")

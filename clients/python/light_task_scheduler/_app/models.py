@@ -3,7 +3,7 @@
 import dataclasses
 import typing
 from collections import deque
-from collections.abc import Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 
@@ -30,18 +30,31 @@ def unset_fields(value: Any, with_defaults: bool) -> dict[Any, Any]:
     if getattr(kind, "__pydantic_root_model__", False):
         return unset_fields(value.root, with_defaults)
     if is_model(kind):
-        members: Any = [(name, getattr(value, name, None)) for name in kind.model_fields]
-        for name, member in members:
+        for name, member in _members_of(value):
             field = kind.model_fields[name]
             if name not in value.model_fields_set and (_is_default(field, member) if with_defaults else member is None):
                 excluded[name] = True
-    elif dataclasses.is_dataclass(kind):
-        members = [(field.name, getattr(value, field.name, None)) for field in dataclasses.fields(kind)]
-    elif isinstance(value, (list, tuple, deque)):
-        members = enumerate(value)
-    else:
-        members = value.items() if isinstance(value, Mapping) else ()
-    return {name: inner for name, member in members if (inner := unset_fields(member, with_defaults))} | excluded
+    inner = ((name, unset_fields(member, with_defaults)) for name, member in _members_of(value))
+    return {name: fields for name, fields in inner if fields} | excluded
+
+
+def models_in(value: Any, path: str = "") -> Iterator[tuple[str, Any]]:
+    """Yields each model in a value, with its path."""
+    if is_model(type(value)):
+        yield path, value
+    for name, member in _members_of(value):
+        yield from models_in(member, f"{path}.{name}")
+
+
+def _members_of(value: Any) -> Iterable[tuple[Any, Any]]:
+    kind = type(value)
+    if is_model(kind):
+        return [(name, getattr(value, name, None)) for name in kind.model_fields]
+    if dataclasses.is_dataclass(kind):
+        return [(field.name, getattr(value, field.name, None)) for field in dataclasses.fields(kind)]
+    if isinstance(value, (list, tuple, deque)):
+        return enumerate(value)
+    return value.items() if isinstance(value, Mapping) else ()
 
 
 def _is_default(field: Any, value: Any) -> bool:

@@ -4,13 +4,14 @@ import annotationlib
 import inspect
 import types
 import typing
-from collections.abc import Callable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
+from concurrent.futures import Future
 from functools import cached_property
 from typing import Any
 
 from .._errors import DoNotRetry
 from .._values import Json, encode, truncated_kind
-from .changes import ChangedValue, require_unchanged, result_json
+from .changes import Misfit, check_result, require_unchanged
 from .codec import UnknownMember, parse_exactly, read_typed, unknown_in_record, write_typed
 
 # The content type of an item of for_each that is a string.
@@ -122,16 +123,26 @@ class JobSignature:
         return parameters[0].name if is_optional else ""
 
     def write_result(self, result: object) -> object:
-        """Returns JSON, or the text of a function with `-> str`. The worker handles values without a JSON form."""
-        if result is None or self._result_hint is str:
-            return result
+        """Returns JSON, or the text of a function with `-> str`. The worker handles undeclared values without JSON."""
+        hint = self._result_hint
+        if result is None and hint in (Any, str):
+            return None
         try:
             # Conditions of workflows and other languages read a result too, so it has the defaults of its models.
-            return result_json(result, self._result_hint, "result", "typed").decode()
-        except ChangedValue as error:
-            raise DoNotRetry(f"the job has done its work, but its result cannot be stored: {error}") from error
-        except Exception:
-            return result
+            written = write_typed(result, "result", "plain" if hint in (Any, str) else "typed")
+            if hint is str:
+                if not isinstance(written, str):
+                    raise Misfit(f"result is of type {type(result).__name__}, which is no str")
+                return written
+            text = encode(written)
+            if hint is not Any:
+                check_result(result, text, hint, "result")
+            return None if result is None else text.decode()
+        except Exception as error:
+            if hint is Any:
+                return result
+            problem = "does not fit its type" if isinstance(error, Misfit) else "cannot be stored"
+            raise DoNotRetry(f"the job has done its work, but its result {problem}: {error}") from error
 
     def read_result(self, text: str) -> Any:
         hint = self._result_hint
@@ -148,11 +159,16 @@ class JobSignature:
 
     @cached_property
     def _result_hint(self) -> Any:
+        """The type of the awaited result, or Any if the function declares none."""
         try:
-            return self._resolved(_signature_of(self._function).return_annotation)
+            hint = self._resolved(_signature_of(self._function).return_annotation)
         except Exception:
             # A type that is imported only for type checkers must not fail finished work.
             return Any
+        kind = typing.get_origin(hint) or hint
+        if isinstance(kind, type) and issubclass(kind, (Awaitable, Future)):
+            hint = (typing.get_args(hint) or (Any,))[-1]
+        return Any if hint in (None, type(None), object) else hint
 
     def _resolved(self, annotation: object) -> Any:
         if annotation is inspect.Signature.empty:

@@ -7,18 +7,16 @@ from collections.abc import Mapping, Sequence
 from datetime import datetime, timedelta
 from typing import Any, NamedTuple, TypedDict
 
-from .._app.changes import result_json
 from .._app.codec import read_typed
 from .._app.options import fields_of
 from .._durations import Duration, seconds_of
 from .._errors import DoNotRetry, RetryLater, Sleep, deciding_error
 from .._jobs import milliseconds_at
 from .._values import MAX_RESULT_BYTES, Json, UnfinishedWork, encode, sendable
+from .stored import unstorable_json, write_step
 
 #: The code of a step whose declared result cannot be stored.
 UNSTORABLE_CODE = "RESULT_UNSTORABLE"
-#: The only member of the JSON that stands for an undeclared result without a JSON form. It names the type.
-UNSTORABLE_MEMBER = "lts.unstorable"
 # The JobTracker keeps less of each text.
 _MAX_ERROR_LENGTH = 2_000
 # The JobTracker refuses times around 1970, which it takes for seconds. A time before this year is simply over.
@@ -73,14 +71,14 @@ def policy_of(options: Mapping[str, Any]) -> StepPolicy:
 
 def result_report(value: object, returns: Any = Any) -> Json:
     try:
-        text = b"" if value is None else result_json(value, returns, "the result", "given")
+        text = b"" if value is None else write_step(value, returns)
     except Exception as error:
         if returns is not Any or isinstance(error, UnfinishedWork):
             message = sendable(f"the step has run, but its result cannot be stored: {error}"[:_MAX_ERROR_LENGTH])
             code = "" if returns is Any else UNSTORABLE_CODE
             failure = {"message": message, "code": code, "type": type(error).__name__}
             return {"error": {"error": failure, "has_run": True}}
-        text = encode({UNSTORABLE_MEMBER: type(value).__name__})
+        text = encode(unstorable_json(value))
     return {"result": {"oversized_bytes": len(text)} if len(text) > MAX_RESULT_BYTES else {"json": text.decode()}}
 
 

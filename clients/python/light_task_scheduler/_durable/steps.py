@@ -5,9 +5,9 @@ import inspect
 import time
 from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime
+from functools import partial
 from typing import Any
 
-from .._app.codec import parse_exactly, read_typed
 from .._awaiting import is_on_event_loop
 from .._durations import Duration
 from .._errors import StepFailed, Stopped
@@ -15,10 +15,11 @@ from .._link import Link
 from .._step_try import StepTry, current_try
 from .._values import Json
 from .items import (
-    UNSTORABLE_CODE, UNSTORABLE_MEMBER, Received, StepPolicy, error_report, final_error_report, policy_of, received_of,
-    result_report, wait_report,
+    UNSTORABLE_CODE, Received, StepPolicy, error_report, final_error_report, policy_of, received_of, result_report,
+    wait_report,
 )
 from .journal import MAY_RUN, Journal, current_step
+from .stored import read_step
 from .unstorable import Unstorable
 
 
@@ -78,12 +79,9 @@ class Steps:
     def result_of(self, name: str, answer: Json, returns: Any) -> Any:
         if (failure := answer.get("error", {})).get("code") == UNSTORABLE_CODE:
             self.journal.refuse(f"step {name}: {failure['message']}")
-        text = succeeded(name, answer).get("result")
+        text = succeeded(name, answer).get("result", "")
         try:
-            value = parse_exactly(text or "null")
-            if isinstance(value, dict) and value.keys() == {UNSTORABLE_MEMBER}:
-                return Unstorable(self.journal, name, value[UNSTORABLE_MEMBER])
-            return read_typed(returns, value, "the result")
+            return read_step(text, returns, partial(Unstorable, self.journal, name))
         except Exception as error:
             # The work is done, so no error handling of the job may undo it.
             self.journal.fail(TypeError(f"the stored result of step {name} does not fit its type: {error}"))

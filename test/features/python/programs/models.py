@@ -4,11 +4,13 @@ import datetime as dt
 import json
 import uuid
 import zoneinfo
-from typing import Annotated, Literal
+from decimal import Decimal
+from typing import Annotated, Any, Literal
 
 import pydantic as p
 
-from light_task_scheduler import App, Client
+from light_task_scheduler import App, Client, DoNotRetry
+from light_task_scheduler._durable.stored import read_step, write_step
 
 app = App(Client(), "models")
 
@@ -73,6 +75,38 @@ class Wrapped(p.BaseModel):
         return {"id": given["data"]} if "data" in given else given
 
 
+class Pdf(p.BaseModel):
+    data: bytes
+
+
+class Mean(p.BaseModel):
+    value: float | None
+    more: Any = None
+
+
+class Login(p.BaseModel):
+    password: str = p.Field(exclude=True)
+
+
+class Total(p.BaseModel):
+    cents: int = p.Field(0, serialization_alias="totalCents")
+
+
+class Due(p.BaseModel):
+    cents: int = p.Field(serialization_alias="dueCents")
+
+
+class Quote(p.BaseModel):
+    net: Decimal
+    vat: Decimal = Decimal("0.19")
+    coupon: str | None = None
+
+
+class NextQuote(Quote):
+    vat: Decimal = Decimal("0.21")
+    coupon: str | None = "spring"
+
+
 def job_of(hint):
     def take(value: hint) -> hint:
         return value
@@ -90,6 +124,17 @@ def refusal(hint, value):
         job_of(hint).job(value)
     except TypeError as error:
         return str(error)
+
+
+def stored(hint, value):
+    try:
+        return job_of(hint)._signature.write_result(value)
+    except DoNotRetry as error:
+        return str(error)
+
+
+def replayed(value, returns, later):
+    return read_step(write_step(value, returns).decode(), later, str)
 
 
 def unknown(hint, value):
@@ -114,6 +159,20 @@ assert json.loads(job_of(Dog)._signature.write_result(Dog())) == {"kind": "dog",
 assert "value would arrive as Patch" in refusal(Patch, Admin())
 assert "value.tenant would arrive with another value" in refusal(Hidden, Hidden(tenant="acme"))
 assert "value.cents would arrive with another value" in refusal(Price, Price(cents="12.50"))
+
+assert stored(Hidden, Hidden(tenant="acme")) == stored(Login, Login(password="x")) == "{}"
+assert 'give it alias="totalCents"' in stored(Total, Total(cents=5))
+assert 'give it alias="totalCents"' in refusal(Total, Total(cents=5))
+assert 'give it alias="dueCents"' in stored(Due, Due(cents=5))
+for value in (Pdf(data=b"%PDF\xff\xfe"), Mean(value=float("nan")), Mean(value=1, more=float("nan"))):
+    assert "has done its work, but its result cannot be stored" in stored(type(value), value), value
+
+for quote in (Quote(net=100), {"net": 100}):
+    [later] = replayed([quote], list[Quote], list[NextQuote])
+    assert (later.vat, later.coupon, later.model_fields_set) == (Decimal("0.19"), None, {"net"}), later
+assert replayed(edited, Patch, Patch) == edited
+assert replayed(Patch(name="x"), Patch, Patch).model_dump(exclude_unset=True) == {"name": "x"}
+assert replayed(Quote(net=100), Any, Any) == {"net": Decimal(100), "vat": Decimal("0.19")}
 
 assert unknown(Patch, {"others": {"1": [{"streetName": "a", "zip": 1}]}, "age": 1}) == ["value.others.zip", "value.age"]
 assert unknown(pet, {"kind": "cat", "tricks": 1}) == ["value.tricks"]

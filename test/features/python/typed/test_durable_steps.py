@@ -282,7 +282,7 @@ def test_an_untyped_result_without_a_json_form_may_be_ignored_or_returned(lts, a
     @app.job("order", durable=True)
     def order():
         run = current_job()
-        results = [run.step("row", lambda key: object()), run.step("file", lambda key: b"\xff")]
+        results = [run.step("row", lambda key: object()), run.step("file", lambda key: [float("nan")])]
         run.step("run", lambda key: note.using(delay="9d").submit("later"))
         run.sleep("nap", "1h")
         return results
