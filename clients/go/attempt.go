@@ -52,6 +52,7 @@ type Attempt struct {
 	saves                            int64
 	progress                         float64
 	checkpoint, result, progressText string
+	resultErr                        error
 }
 
 // NewTestJob returns a first attempt for the unit test of a handler. It keeps its checkpoint in memory.
@@ -70,16 +71,23 @@ func newAttempt(task *ltspb.Task, log *slog.Logger, store func(int64, string) er
 	}
 }
 
-// SetResult sets the result of a success: a string as it is, and any other value as JSON. More than 1 MiB fails the run.
-// A value without a JSON form causes only a warning, because the work is done.
+// SetResult sets the result of a success: a string as it is, and any other value as JSON. The run fails without a retry
+// if the last result has more than 1 MiB, no JSON form, or a value in an unexported field.
 func (a *Attempt) SetResult(value any) {
 	text, err := encodeText(value)
-	if err != nil {
-		a.Logger.Warn("lts: the result is left empty", "error", err)
-	}
 	a.mutex.Lock()
 	defer a.mutex.Unlock()
-	a.result = text
+	a.result, a.resultErr = text, err
+}
+
+// end returns the end of an attempt whose work is done.
+func (a *Attempt) end() *ltspb.EndTaskRequest {
+	a.mutex.Lock()
+	defer a.mutex.Unlock()
+	if a.resultErr != nil {
+		return failure(DoNotRetry(fmt.Errorf("the handler has done its work, but its result cannot be stored: %w", a.resultErr)), nil)
+	}
+	return success(a.result)
 }
 
 // MarkDone says that the work is complete: nil is then a success, also after the end of the handler's context.
@@ -99,7 +107,7 @@ func (a *Attempt) Save(value any) error {
 	if run := a.durable.Load(); run != nil {
 		return run.refuse("a durable job cannot save a checkpoint; return the value from a step")
 	}
-	data, err := json.Marshal(value)
+	data, err := encodeWhole(value)
 	if err != nil {
 		return DoNotRetry(err)
 	}

@@ -3,7 +3,6 @@ package lts
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"reflect"
@@ -424,13 +423,8 @@ func isBelowStep() bool {
 func resultItem(value any) *ltspb.StepItem {
 	var data []byte
 	err := recovering(func() (err error) {
-		if data, err = json.Marshal(value); err != nil {
-			return err
-		}
-		if field := emptiedField(reflect.ValueOf(value)); field != "" {
-			return fmt.Errorf(`the unexported field %s would be emptied; export it, or give it the tag json:"-"`, field)
-		}
-		return nil
+		data, err = encodeWhole(value)
+		return err
 	})
 	if err != nil {
 		err = fmt.Errorf("the step has run, but its result cannot be stored: %w", err)

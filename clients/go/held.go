@@ -91,7 +91,7 @@ func (h *heldAttempt) perform(handler Handler) *ltspb.EndTaskRequest {
 	if err != nil {
 		return h.failed(err)
 	}
-	return success(h.attempt.Result())
+	return h.attempt.end()
 }
 
 // durableEnd returns the end that the JobTracker has decided for a durable handler, or nil.

@@ -2,7 +2,6 @@ package lts
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"reflect"
@@ -109,7 +108,7 @@ func (t JobType[T]) job(payload T, options []Option) (job *ltspb.Job, err error)
 		job.Payload = *raw
 	} else {
 		job.ContentType, job.WholePayload = "application/json", t.isWhole
-		job.Payload, err = json.Marshal(&payload)
+		job.Payload, err = encodeWhole(&payload)
 	}
 	t.withOptions(job, options)
 	if err == nil {

@@ -22,6 +22,8 @@ var (
 	}
 	// shapes has the *shape of each reflect.Type.
 	shapes sync.Map
+	// lossyTypes has the answer of mayLoseFields for each reflect.Type.
+	lossyTypes sync.Map
 )
 
 // shape is what encoding/json does with a type.
@@ -174,13 +176,10 @@ func emptiedField(value reflect.Value) string {
 	for value.Kind() == reflect.Pointer {
 		value = value.Elem()
 	}
-	if !value.IsValid() || !mayHaveFields(value.Type()) {
+	if !value.IsValid() || !mayLoseFields(value.Type()) {
 		return ""
 	}
 	s := shapeOf(value.Type())
-	if s.hasCustomWriter {
-		return ""
-	}
 	if isContainer(value.Type()) {
 		for _, item := range value.Seq2() {
 			if name := emptiedField(item); name != "" {
@@ -203,10 +202,24 @@ func emptiedField(value reflect.Value) string {
 	return ""
 }
 
-// mayHaveFields is false for a simple type, and for a container of one.
-func mayHaveFields(typ reflect.Type) bool {
-	if isContainer(typ) {
-		typ = pointee(typ.Elem())
+// mayLoseFields is false for a type that has no unexported field at any depth, so that its values need no search.
+func mayLoseFields(typ reflect.Type) bool {
+	known, ok := lossyTypes.Load(typ)
+	if !ok {
+		known = hasUnexported(typ, map[reflect.Type]bool{})
+		lossyTypes.Store(typ, known)
 	}
-	return typ.Kind() == reflect.Struct || isContainer(typ)
+	return known.(bool)
+}
+
+func hasUnexported(typ reflect.Type, seen map[reflect.Type]bool) bool {
+	s := shapeOf(typ)
+	if seen[typ] || s.hasCustomWriter {
+		return false
+	}
+	seen[typ] = true
+	if isContainer(typ) {
+		return hasUnexported(pointee(typ.Elem()), seen)
+	}
+	return len(s.unexported) > 0 || slices.ContainsFunc(s.members, func(m member) bool { return hasUnexported(m.typ, seen) })
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
+	"reflect"
 	"regexp"
 	"time"
 )
@@ -41,8 +42,20 @@ func encodeText(value any) (string, error) {
 	if text, ok := value.(string); ok {
 		return text, nil
 	}
-	data, err := json.Marshal(value)
+	data, err := encodeWhole(value)
 	return string(data), err
+}
+
+// encodeWhole returns JSON, or an error if that would lose the value of an unexported field.
+func encodeWhole(value any) ([]byte, error) {
+	data, err := json.Marshal(value)
+	if err != nil {
+		return nil, err
+	}
+	if field := emptiedField(reflect.ValueOf(value)); field != "" {
+		return nil, fmt.Errorf(`the unexported field %s would be emptied; export it, or give it the tag json:"-"`, field)
+	}
+	return data, nil
 }
 
 // decodeText reads what encodeText has written.

@@ -330,7 +330,41 @@ func TestOddEnds(t *testing.T) {
 	for _, end := range []string{"Goexit", "nil pointer", "bad \uFFFD"} {
 		contains(t, resultOf(kind.Submit(ctx, client, end)), end)
 	}
-	equal(t, resultOf(kind.Submit(ctx, client, "infinity")), "")
+	contains(t, resultOf(kind.Submit(ctx, client, "infinity")), "its result cannot be stored")
+}
+
+type money struct{ cents int }
+
+type basket struct {
+	Parts []basket
+	Total *money
+}
+
+func TestUnstorableValues(t *testing.T) {
+	t.Parallel()
+	priced := basket{Parts: []basket{{Total: &money{1990}}}}
+	kind, _ := serve(t, lts.WorkerOptions{}, func(_ context.Context, job *lts.Job[string]) error {
+		job.SetResult(math.NaN())
+		switch job.Payload {
+		case "money.cents":
+			job.SetResult(priced)
+		case "replaced":
+			job.SetResult(basket{Total: &money{}})
+		case "saved":
+			return job.Save(priced)
+		}
+		return nil
+	})
+	for _, want := range []string{"NaN", "money.cents"} {
+		failed, _ := errors.AsType[*lts.RunError](client.Wait(ctx, must(kind.Submit(ctx, client, want, lts.Retries(3))), nil))
+		contains(t, failed, "the handler has done its work")
+		contains(t, failed, want)
+		equal(t, failed.Instance.Attempt, "1")
+	}
+	equal(t, resultOf(kind.Submit(ctx, client, "replaced")), `{"Parts":null,"Total":{}}`)
+	contains(t, resultOf(kind.Submit(ctx, client, "saved")), "money.cents would be emptied")
+	_, err := lts.Define[basket](t.Name(), "basket").Submit(ctx, client, priced)
+	contains(t, err, "money.cents would be emptied")
 }
 
 // go.system.test.ts reads the logs of these runs.

@@ -341,10 +341,16 @@ describe('a runner in Java', () => {
     expect(await stage.run('rows', { do: 'rows' })).toBe(`SUCCEEDED: ${json}`);
   });
 
-  it('succeeds with a warning if its result has no JSON', async () => {
+  it('succeeds with a warning if an undeclared result has no JSON', async () => {
     expect(await stage.run('nan', { do: 'nan' })).toBe('SUCCEEDED: ');
     const line = await eventually(async () => (await stage.client.logs(stage.nameOf('nan')))[0]);
     expect(line.text).toContain('result.mean is NaN');
+  });
+
+  it('fails without a retry if a declared result has no JSON', async () => {
+    const end = await stage.run('declared-nan', { do: 'declared-nan' }, retry);
+    expect(end).toMatch(/^FAILED: the runner has done its work.*result.mean is NaN/);
+    expect((await stage.client.get(stage.nameOf('declared-nan'))).attempt).toBe(1);
   });
 
   it('reads what it has saved, and the times of Python', async () => {

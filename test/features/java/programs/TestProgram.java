@@ -168,6 +168,10 @@ public class TestProgram {
       case "lambda" -> (Runnable) () -> done(job, "");
       case "rows" -> done(job, List.of(Map.of("at", new java.sql.Timestamp(0)), new Fee()));
       case "nan" -> done(job, Map.of("mean", Double.NaN));
+      case "declared-nan" -> {
+        job.declareResult(Map.class);
+        yield done(job, Map.of("mean", Double.NaN));
+      }
       case "record" -> done(job, new Report(5, Map.of(action.day, 1.0), Optional.empty()));
       case "shard" -> done(job, job.shard().getIndex() + " of " + job.shard().getCount());
       case "charge" -> {

@@ -170,7 +170,10 @@ public final class JobContext {
     }
   }
 
-  /** Names the generic type of the runner's result for the {@link Codec}, so that subtypes in its collections keep their ids. */
+  /**
+   * Names the generic type of the runner's result for the {@link Codec}, so that subtypes in its collections keep their ids. Unless
+   * the type is {@code Object}, a result that cannot be written then fails the run without a retry.
+   */
   public void declareResult(Type type) {
     resultType = type;
   }

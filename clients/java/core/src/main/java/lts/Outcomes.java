@@ -4,6 +4,7 @@ import static lts.proto.AttemptOutcome.*;
 
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.lang.reflect.WildcardType;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import java.util.Optional;
@@ -124,7 +125,9 @@ final class Outcomes {
     } catch (DoNotRetry pending) {
       return ofError(pending, job);
     } catch (RuntimeException | StackOverflowError error) {
-      // The work is done. toString() is no substitute: it may show members that the mapper hides.
+      if (job.resultType != Object.class && !(job.resultType instanceof WildcardType))
+        return of(ATTEMPT_OUTCOME_FAILED, "the runner has done its work, but its result cannot be stored: " + error);
+      // An undeclared result may be an accident. toString() is no substitute: it may show members that the mapper hides.
       warn(job, "the result is not stored: " + error);
       return of(ATTEMPT_OUTCOME_SUCCESS, "");
     }

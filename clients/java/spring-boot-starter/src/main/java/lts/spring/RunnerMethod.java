@@ -56,7 +56,8 @@ final class RunnerMethod {
     parameters = Stream.of(method.getGenericParameterTypes()).map(each -> GenericTypeResolver.resolveType(each, beanClass)).toList();
     removed = runner.partialPayload() ? List.of("*") : List.of(runner.removed());
     var returned = GenericTypeResolver.resolveType(method.getGenericReturnType(), beanClass);
-    resultType = returnsFuture() && returned instanceof ParameterizedType future ? future.getActualTypeArguments()[0] : returned;
+    if (!returnsFuture()) resultType = returned;
+    else resultType = returned instanceof ParameterizedType future ? future.getActualTypeArguments()[0] : Object.class;
     checkSignature(beanClass);
   }
 
