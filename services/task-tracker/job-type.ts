@@ -21,7 +21,13 @@ import { sentPayload, uncheckedPayload } from './typed/sent-payload.ts';
 import { withGenerated } from './typed/generated-values.ts';
 import { type Origin, originKey } from './typed/idle-runners.ts';
 import { Checker, type PayloadSchema } from './typed/schema.ts';
-import { type FailureOptions, failureRunner, payloadOf, storedResult } from './typed/typed-runner.ts';
+import {
+  type FailureOptions,
+  failureRunner,
+  payloadOf,
+  type PayloadReader,
+  storedResult,
+} from './typed/typed-runner.ts';
 
 export type * from './inferred-types.ts';
 export type { Failure, FailureOptions, NewFailureHandler, PayloadSchema, TypedJob };
@@ -98,13 +104,11 @@ export function jobType<Input = unknown, Output = Input>(
   definition: JobTypeDefinition<Input, Output>,
 ): JobType<Input, Output>;
 export function jobType(definition: Definition): JobType<unknown> {
-  const { type, payload: schema, result: resultSchema, scope_ids: isScoped, ...rest } = definition;
-  const { removed = [], partial_payload: isPartial = false, ...fields } = rest;
-  const { task_id: _task, limit_key: key, title: _title, ...defaults } = fields;
+  const { type, payload: schema, result: resultSchema, scope_ids: isScoped, removed, ...fields } = definition;
+  const { task_id: _task, limit_key: key, title: _title, partial_payload: isPartial, ...defaults } = fields;
   if (!type) refuse('type', type, 'give the name of the job type');
   const payloads = new Checker(type, 'payload', schema);
-  listOf(text(200), 1_000)(removed, 'removed');
-  const reader = { checker: payloads, mayDrop: (path: string) => isPartial || isRemoved(path, removed) };
+  const reader = readerOf(payloads, removed, isPartial);
   const results = resultSchema && new Checker(type, 'result', resultSchema);
   for (const name of ['instance_id', 'request_id'])
     if (name in defaults) refuse(name, (defaults as Values)[name], 'it names one submission; give it to job()');
@@ -158,6 +162,15 @@ export function jobType(definition: Definition): JobType<unknown> {
     }),
     failureHandler: failureHandlerOf(type, defaults),
   };
+}
+
+function readerOf(
+  checker: Checker<unknown>,
+  removed: readonly string[] = [],
+  isPartial = false,
+): PayloadReader<unknown> {
+  listOf(text(200), 1_000)(removed, 'removed');
+  return { checker, mayDrop: (path) => isPartial || isRemoved(path, removed) };
 }
 
 type Definition = JobTypeDefinition<unknown, unknown> & { result?: PayloadSchema };

@@ -15,12 +15,12 @@ it('keeps the digits of numbers and the order of keys', () => {
   expect(sliceAt('[1, 2', '')).toBeUndefined();
 });
 
-it('finds the members that JSON.parse finds', () => {
+it('finds the members that JSON.parse finds', async () => {
   const containers = fc.oneof(fc.array(fc.jsonValue()), fc.dictionary(fc.string(), fc.jsonValue()));
   const agrees = fc.property(containers, fc.nat(2), (value, indent) => {
     const json = JSON.stringify(value, undefined, indent);
     const found = memberSlices(json).map(([name, slice]) => [name, JSON.parse(slice) as unknown]);
     expect(found).toEqual(Object.entries(JSON.parse(json) as object));
   });
-  fc.assert(agrees, { seed: 7, numRuns: 300 });
+  await fc.assert(agrees, { seed: 7, numRuns: 300 });
 });

@@ -41,9 +41,9 @@ it('has each field of a job in the form, or names it as left out', () => {
   for (const [name] of jobFieldRows) expect(named.map((each) => each.split('.')[0])).toContain(name);
 });
 
-it('leaves out all that only the scheduler writes, and of the rest only what names a submission', () => {
+it('leaves out all that only the scheduler writes, and of the rest only what names a submission or its library', () => {
   const isWrong = ([name, { writer, kind }]: (typeof jobFieldRows)[number]): boolean =>
-    writer === 'anyone' ? name in leftOut && kind !== 'identity' : !(name in leftOut);
+    writer === 'anyone' ? name in leftOut && kind !== 'identity' && name !== 'whole_payload' : !(name in leftOut);
   expect(jobFieldRows.filter(isWrong).map(([name]) => name)).toEqual([]);
 });
 
@@ -64,7 +64,9 @@ it('offers a step the fields that steps may have, and no others', () => {
   const offered = jobTable.filter((field) => drafts.some((draft) => field.applies?.(draft, {})));
   const names = new Set(offered.flatMap(({ path }) => (path.startsWith('_') ? [] : path.split('.', 1))));
   const allowed = jobFieldRows.flatMap(([name, { inSteps }]) => (typeof inSteps === 'string' ? [name] : []));
-  expect([...names].toSorted()).toEqual(allowed.filter((name) => name !== 'payload_text').toSorted());
+  expect([...names].toSorted()).toEqual(
+    allowed.filter((name) => !['payload_text', 'whole_payload'].includes(name)).toSorted(),
+  );
 });
 
 it('has the same parts of each text in both languages', () => {

@@ -59,8 +59,8 @@ class Program {
   }
 }
 
-/** Submits the job of a row, and checks what becomes of it. A job that waits must run once the missing release starts. */
-async function play(program: Program, server: Server, group: string, row: Deployment): Promise<void> {
+/** Submits the job of a row, and returns what becomes of it. A job that waits must run once the missing release starts. */
+async function play(program: Program, server: Server, group: string, row: Deployment): Promise<object> {
   const { client } = server;
   const name = { task_id: 'job', node_group: group };
   const nodes: string[] = [];
@@ -90,8 +90,8 @@ async function play(program: Program, server: Server, group: string, row: Deploy
   const { state, message, end_cause: cause, retry_times: retries } = await client.get(name);
   // A typed result may be stored as JSON.
   const ending = state === 'INSTANCE_STATE_SUCCEEDED' ? message.replaceAll('"', '') : cause;
-  expect([ending, retries]).toEqual([row.ends, 0]);
   for (const node of nodes) await program.ask('stop', node);
+  return { ends: ending, retries };
 }
 
 export function describeValues(library: ValuesLibrary, stores: readonly ('sqlite' | 'postgres')[]): void {
@@ -122,6 +122,8 @@ export function describeValues(library: ValuesLibrary, stores: readonly ('sqlite
       expect(instances).toMatchObject([{ attempt: 1, end_cause: 'END_CAUSE_RESULT_TOO_LARGE' }]);
     });
 
-    for (const [at, row] of deployments.entries()) it.concurrent(row.name, () => play(program, server, `d${at}`, row));
+    it.concurrent.each(deployments)('$name', async (row) => {
+      expect(await play(program, server, `d${deployments.indexOf(row)}`, row)).toEqual({ ends: row.ends, retries: 0 });
+    });
   });
 }
