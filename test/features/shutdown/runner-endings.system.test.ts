@@ -206,19 +206,23 @@ it.each([
   ['forwards', 'SUCCEEDED'],
 ])('a step that %s a truncated input is %s', async (type, state) => {
   const { submit, stateOf } = await scene(() => ({
-    list: () => 'customer '.repeat(10_000),
+    list: () => 'customer '.repeat(100_000),
+    notes: () => 'note '.repeat(100_000),
     reads: ({ inputs }) => inputs['list']?.length,
     asks: ({ inputs, truncatedInputs }) => truncatedInputs.map((name) => inputs[name]?.length),
     forwards: ({ inputs }) => JSON.stringify(inputs).length,
   }));
-  const steps = [step('list', [], { job: { type: 'list' } }), step('bill', 'list', { job: { type } })];
+  const steps = [
+    ...['list', 'notes'].map((name) => step(name, [], { job: { type: name } })),
+    step('bill', ['list', 'notes'], { job: { type } }),
+  ];
   expect(await stateOf(await submit({ workflow: { steps } }))).toBe(state);
 });
 
 it.each([
-  ['a truncated error', new DoNotRetry('rejected '.repeat(9_000)), [/error of step list .* 81000 bytes/]],
-  ['a short text that ends like a truncated one', 'rejected… [truncated]', []],
-])('a step gets %s in its inputs and as its input', async (_, ending, warnings) => {
+  ['a truncated error', new DoNotRetry('rejected '.repeat(9_000)), /\(error of 81000 bytes\)… \[truncated\]$/],
+  ['a short text that ends like a truncated one', 'rejected… [truncated]', /^rejected… \[truncated\]$/],
+])('a step gets %s in its inputs and as its input', async (_, ending, end) => {
   const { lts, submit, effects } = await scene((done) => ({
     list: () => ending,
     reads: ({ inputs, job: own, instanceId }) => done.push(instanceId, String(inputs['list']), own.text()),
@@ -227,21 +231,7 @@ it.each([
   await submit({ workflow: { steps: [step('list', [], { job: { type: 'list' } }), reader] } });
   const [id = '', ...texts] = effects;
   expect(texts.map((text) => text.slice(0, 8))).toEqual(['rejected', 'rejected']);
-  expect(await lts.logs(id)).toEqual(warnings.map((each) => expect.stringMatching(each)));
-});
-
-it('a run that reads the truncated result of a shard gets a warning', async () => {
-  const { lts, submit, stateOf, effects } = await scene((done) => ({
-    bill: {
-      run: () => 'customer '.repeat(10_000),
-      after: async (_context, shards) => {
-        for await (const { result } of shards.results()) done.push(result.slice(0, 8));
-      },
-    },
-  }));
-  const run = await submit({ type: 'bill', sharding: { count: 1 } });
-  expect([await stateOf(run), effects]).toEqual(['SUCCEEDED', ['customer']]);
-  expect(await lts.logs(run.instance_id)).toEqual([expect.stringContaining('truncated at 64 KiB')]);
+  expect([texts, await lts.logs(id)]).toEqual([[expect.stringMatching(end), expect.stringMatching(end)], []]);
 });
 
 it.each([

@@ -131,19 +131,22 @@ describe.each(storesFor('sqlite'))('a workflow on %s', (store) => {
     expect(witness.visits('inner').map(({ inputs = {} }) => Object.keys(inputs))).toEqual([[], ['a'], ['first']]);
   });
 
-  it('fails only the step whose inputs are too large, and warns a step of a truncated one', async () => {
+  it('runs a step whose inputs are too large together, with the largest one shortened', async () => {
     const names = Array.from({ length: 18 }, (_, i) => `s${i}`);
     witness.on('large', (visit) => visit.succeed('x'.repeat(visit.unit === 's0' ? 70_000 : 60_000)));
     const steps = [...names.map((name) => step(name)), step('sum', { after: names }), step('other', { after: 's0' })];
     const run = await suite.run('large', { workflow: { steps } });
-    expect(run.message).toMatch(/^1 of 20 steps failed\nsum: the results of the 18 steps before it have \d+ bytes/);
-    expect(await suite.lts('job', 'get', run.instance_id)).toMatch(/sum .* FAILED +the results of the 18 steps/);
+    expect(run.state).toBe('INSTANCE_STATE_SUCCEEDED');
     const { instances } = await suite.client.list({ parent: run.instance_id });
-    const other = instances.find(({ job }) => job?.task_id === 'other');
-    expect(other?.state).toBe('INSTANCE_STATE_SUCCEEDED');
-    await eventually(async () =>
-      (await suite.lts('job', 'logs', other?.instance_id ?? '')).includes('step s0 in the inputs has 70000 bytes'),
-    );
+    const sizesOf = async (name: string): Promise<number[]> => {
+      const { instance_id = '' } = instances.find(({ job }) => job?.task_id === name) ?? {};
+      const { inputs = {} } = (await suite.client.get({ instance_id })).job ?? {};
+      return ['s0', 's1'].map((each) => Buffer.byteLength(inputs[each] ?? ''));
+    };
+    expect([await sizesOf('sum'), await sizesOf('other')]).toEqual([
+      [1_024, 60_000],
+      [70_000, 0],
+    ]);
   });
 
   it('keeps over several runs what has succeeded, but not what a person wants to run again', async () => {
