@@ -1,16 +1,13 @@
-import { openClient } from '../../../shared/grpc/channel.ts';
-import { contract } from '../../../shared/grpc/contract.ts';
 import type { Queue__Output } from '../../../shared/grpc/generated/lts/v1/Queue.ts';
 import { systemClock } from '../../../shared/time/clock.ts';
+import { Admin } from '../../harness/cluster/admin.ts';
 
-type Admin = InstanceType<typeof contract.AdminService>;
-
-/** Reads the queues of all trackers. */
+/** Reads the queues of all trackers, also those of an older release. */
 export class Queues {
   readonly #admins: Admin[];
 
   constructor(trackers: readonly string[], access?: string) {
-    this.#admins = trackers.map((tracker) => openClient(contract.AdminService, tracker, access));
+    this.#admins = trackers.map((tracker) => new Admin(tracker, 60_000, access));
   }
 
   /**
@@ -31,10 +28,6 @@ export class Queues {
   }
 
   async #all(): Promise<Queue__Output[]> {
-    const of = (admin: Admin): Promise<Queue__Output[]> =>
-      new Promise((resolve, reject) => {
-        admin.ListQueues({}, (error, answer) => (error === null ? resolve(answer?.queues ?? []) : reject(error)));
-      });
-    return (await Promise.all(this.#admins.map(of))).flat();
+    return (await Promise.all(this.#admins.map((admin) => admin.queues()))).flat();
   }
 }

@@ -2,9 +2,8 @@ import { connect } from 'node:net';
 import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { openClient } from '../../../shared/grpc/channel.ts';
-import { contract } from '../../../shared/grpc/contract.ts';
 import { packageRoot } from '../../../shared/package-root.ts';
+import { Admin } from '../../harness/cluster/admin.ts';
 import { eventually } from '../../kit/eventually.ts';
 import { OwnServer, serverFolder } from '../../kit/own-server.ts';
 import { lastingPort } from '../../kit/ports.ts';
@@ -177,15 +176,11 @@ export async function allOwn(
   addresses: readonly string[],
   { oneOwner = false, timeoutMs = 60_000, access }: { oneOwner?: boolean; timeoutMs?: number; access?: string } = {},
 ): Promise<void> {
-  const admins = addresses.map((address) => openClient(contract.AdminService, address, access));
-  const owned = (admin: (typeof admins)[number]): Promise<{ owned: number; partitions: number }> =>
-    new Promise((resolve, reject) => {
-      admin.GetCluster({}, (error, answer) =>
-        error === null
-          ? resolve({ owned: answer?.owned.length ?? 0, partitions: answer?.map?.partitions ?? 0 })
-          : reject(error),
-      );
-    });
+  const admins = addresses.map((address) => new Admin(address, timeoutMs, access));
+  const owned = async (admin: Admin): Promise<{ owned: number; partitions: number }> => {
+    const cluster = await admin.cluster();
+    return { owned: cluster.owned.length, partitions: cluster.map?.partitions ?? 0 };
+  };
   const complete = async (): Promise<boolean> => {
     const all = await Promise.all(admins.map(owned));
     const shared = oneOwner || all.every((each) => each.owned > 0);
