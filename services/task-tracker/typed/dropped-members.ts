@@ -93,7 +93,7 @@ const has = (output: unknown, name: string): boolean => isPlain(output) && Objec
 function findLacking(input: unknown, output: unknown, path: string, found: Set<string>): void {
   if (input === output) return;
   if (Array.isArray(input))
-    for (const [at, item] of input.entries()) findLacking(item, memberOf(output, at), path, found);
+    for (let at = 0; at < input.length; at++) findLacking(input[at], memberOf(output, at), path, found);
   else if (isPlain(input))
     for (const name of Object.keys(input)) {
       const isKept = has(output, name);

@@ -16,12 +16,17 @@ const isContainer = (value: unknown): value is Record<string, unknown> =>
   Array.isArray(value) || (typeof value === 'object' && value?.constructor?.name === 'Object');
 
 /** Lists the plain values and dates of an output that its input lacks. */
-function addedPaths(input: unknown, output: unknown, path: Path = []): Path[] {
-  if (input === output || path.length > maxDepth) return [];
-  if (isContainer(output))
-    return Object.keys(output).flatMap((name) => addedPaths(valueAt(input, [name]), output[name], [...path, name]));
+function addedPaths(input: unknown, output: unknown, path: string[] = [], found: Path[] = []): Path[] {
+  if (input === output || path.length > maxDepth) return found;
   const isValue = typeof output === 'string' || typeof output === 'number' || output instanceof Date;
-  return isValue && (input ?? undefined) === undefined ? [path] : [];
+  if (isValue && (input ?? undefined) === undefined) found.push([...path]);
+  else if (isContainer(output))
+    for (const name of Object.keys(output)) {
+      path.push(name);
+      addedPaths((input as Record<string, unknown> | null | undefined)?.[name], output[name], path, found);
+      path.pop();
+    }
+  return found;
 }
 
 /** Two readings of the clock may be equal, so the present is recognised by its value. */
