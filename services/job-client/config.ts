@@ -16,9 +16,10 @@ import {
   accessSetting,
   checkServerAccess,
   checkZookeeper,
+  insecureSetting,
+  requireCertificateSetting,
   zookeeperLoginSetting,
   zookeeperTlsSetting,
-  requireCertificateSetting,
 } from '../../shared/access/access-setting.ts';
 import { requireInsecure } from '../../shared/config/require-insecure.ts';
 import { defineSettings, type SettingsOf } from '../../shared/config/settings.ts';
@@ -82,11 +83,7 @@ export const jobClientSettings = defineSettings(
     acceptPlainText: acceptPlainTextSetting,
     requireCertificate: requireCertificateSetting,
     reflection: { schema: bool(), description: 'Serve gRPC reflection. Default: only on loopback.' },
-    insecure: {
-      schema: bool(),
-      default: false,
-      description: 'Serve other machines in plain text. Use it only in a network that you trust.',
-    },
+    insecure: insecureSetting,
   },
   checkServerAccess,
   ({ listen, insecure, access }) => requireInsecure(listen, insecure, access),

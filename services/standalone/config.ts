@@ -4,6 +4,7 @@ import {
   acceptPlainTextSetting,
   accessSetting,
   checkServerAccess,
+  insecureSetting,
   requireCertificateSetting,
 } from '../../shared/access/access-setting.ts';
 import { requireInsecure } from '../../shared/config/require-insecure.ts';
@@ -155,11 +156,7 @@ export const standaloneSettings = defineSettings(
     acceptPlainText: acceptPlainTextSetting,
     requireCertificate: requireCertificateSetting,
     reflection: tracker.reflection,
-    insecure: {
-      schema: bool(),
-      default: false,
-      description: 'Serve other machines in plain text. Use it only in a network that you trust.',
-    },
+    insecure: insecureSetting,
   },
   checkServerAccess,
   ({ listen, insecure, access }) => requireInsecure(listen, insecure, access),

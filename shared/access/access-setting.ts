@@ -35,6 +35,13 @@ export function checkZookeeper(
       throw new LtsError('CONFIG_INVALID', `${name}: is given without --zookeeper; name the servers too`);
 }
 
+/** The setting of a server without an access folder that listens beyond loopback. */
+export const insecureSetting = {
+  schema: bool(),
+  default: false,
+  description: 'Serve other machines in plain text. Use it only in a network that you trust.',
+} as const;
+
 /** The server setting that accepts plain text while the callers of a running cluster get their access folders. */
 export const acceptPlainTextSetting = {
   schema: bool(),

@@ -1,5 +1,6 @@
 import type { LimitChange } from '../../services/job-tracker/store/group-limits.ts';
-import { allKeys, hasLimits, type KeyLimitChange } from '../../services/job-tracker/store/key-store.ts';
+import { allKeys, type KeyLimitChange } from '../../services/job-tracker/store/key-store.ts';
+import { hasLimits } from './store/keys.ts';
 import { runNow } from '../../services/job-tracker/operations/status/run-now.ts';
 import { signalJob } from '../../services/job-tracker/features/waiting/run-state.ts';
 import { simKeys } from './key-checks.ts';

@@ -186,11 +186,6 @@ export interface KeyQueries {
   listKeyHolds(): Promise<KeyHold[]>;
 }
 
-/** Whether any limit is set. */
-export function hasLimits(limits: KeyLimits): boolean {
-  return Object.values(limits).some((value) => value !== undefined);
-}
-
 /** Returns the limits in force for a key. */
 export function limitsInForce(own: KeyLimits, ofAll: KeyLimits): KeyLimits {
   return {

@@ -15,7 +15,6 @@ import type { keyPhases } from '../../../services/job-tracker/store/common/key-l
 import {
   allKeys,
   type FreeKey,
-  hasLimits,
   heldByKeyUntil,
   type Hurry,
   type HurryOutcome,
@@ -261,4 +260,9 @@ export function hurry(tables: Tables, t: Hurry): HurryOutcome {
   });
   noteKey(tables, row);
   return { kind: 'hurry', left: { seq: row.seq, placement }, ...(isReady && { ready: newlyReady(row) }) };
+}
+
+/** Whether any limit is set. */
+export function hasLimits(limits: KeyLimits): boolean {
+  return Object.values(limits).some((value) => value !== undefined);
 }

@@ -34,9 +34,9 @@ import type {
   StatusStore,
 } from '../../../services/job-tracker/store/status-store.ts';
 import { namesOf } from '../../../services/job-tracker/store/task-key.ts';
-import { hasLimits, type KeyHold, type KeyRow } from '../../../services/job-tracker/store/key-store.ts';
+import type { KeyHold, KeyRow } from '../../../services/job-tracker/store/key-store.ts';
 import { dueOf } from '../../../services/job-tracker/store/waits-for.ts';
-import { keyRow } from './keys.ts';
+import { hasLimits, keyRow } from './keys.ts';
 import type { MemoryDatabase } from './memory-database.ts';
 import { attemptOf, isBefore, type Row, taskKey } from './rows.ts';
 import { type QueuePlace, queueStart, seqAfter } from '../../../shared/grpc/pages.ts';
