@@ -1,5 +1,6 @@
 /* Types that the entry exports only for inferred declarations; see shared/job/inferred-types.ts. */
 export type * from '../../shared/job/inferred-types.ts';
+export type { Consent } from '../../shared/errors/force-advice.ts';
 export type { ScheduleName } from '../../shared/job/check-schedule-request.ts';
 export type { Messages } from './jobs/messages.ts';
 export type { Limits } from './limits/limits.ts';

@@ -102,7 +102,6 @@ describe('a worker is disconnected with a reason', () => {
       /first frame is unreadable/,
     ]),
     ['an empty frame', {}, /first frame is empty/],
-    ['a frame of a kind from the future', Buffer.from([0xfa, 0x06, 0x00]), /first frame is empty/],
     ...Object.entries(orderly)
       .filter(([kind]) => kind !== 'hello')
       .map(([kind, frame]): [string, WorkRequest, RegExp] => [
@@ -174,6 +173,15 @@ describe('a worker is disconnected with a reason', () => {
     });
   });
 
+  it.each([
+    ['kind', Buffer.from([0xfa, 0x06, 0x00])],
+    ['outcome', encodeLoose('WorkRequest', { results: { results: [{ instance_id: newId(), outcome: 99 }] } })],
+  ])('for a frame with a %s of a later release', async (_, frame) => {
+    const stream = await new WorkStream(caller).join();
+    stream.send(frame);
+    expect(await stream.ended()).toMatchObject({ code: status.UNAVAILABLE, reason: 'OLDER_TRACKER' });
+  });
+
   it('for a frame of 5 MiB', async () => {
     const stream = await new WorkStream(caller).join();
     stream.send({ logs: { lines: [{ text: 'x'.repeat(5 * 1024 * 1024) }] } });
@@ -206,7 +214,10 @@ it('every extreme value in every frame is ignored or ends the stream', async () 
       if (end === undefined || end.code === 0) ignored++;
       else {
         cut++;
-        expect({ name, ...end }).toMatchObject({ name, code: status.INVALID_ARGUMENT, reason: 'BAD_FRAME' });
+        const refusal = name.includes('unknown')
+          ? { code: status.UNAVAILABLE, reason: 'OLDER_TRACKER' }
+          : { code: status.INVALID_ARGUMENT, reason: 'BAD_FRAME' };
+        expect({ name, ...end }).toMatchObject({ name, ...refusal });
       }
       stream.cancel();
     }
@@ -300,7 +311,6 @@ describe('results that nobody should send', () => {
   it.each([
     ['LOST', { outcome: 6 }],
     ['no outcome', { outcome: 0 }],
-    ['an outcome from the future', { outcome: 99 }],
     ['a negative outcome', { outcome: -1 }],
   ])('with %s count as an exception', async (_, fields) => {
     await start();
@@ -370,7 +380,7 @@ describe('results that nobody should send', () => {
       }),
     );
     const lines = [
-      { instance_id: id, attempt: 1, at: '9223372036854775807', level: 99, text: Buffer.from('a\0b') },
+      { instance_id: id, attempt: 1, at: '9223372036854775807', level: 0, text: Buffer.from('a\0b') },
       { instance_id: id, attempt: 1, at: -5, level: -1, text: 'x'.repeat(100_000) },
       { instance_id: newId(), text: 'of nobody' },
     ];

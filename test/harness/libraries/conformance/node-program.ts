@@ -137,7 +137,7 @@ function noted(run: Runner): Runner {
   return async (context) => {
     note('start', context);
     const result = await run(context);
-    if (!(result instanceof Outcome)) note('done', context);
+    if (!(result instanceof Outcome || result instanceof RetryLater)) note('done', context);
     return result;
   };
 }
