@@ -1,4 +1,4 @@
-// System parts: go.
+// System parts: go, postgres.
 import { execFile } from 'node:child_process';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, delimiter, dirname, join } from 'node:path';

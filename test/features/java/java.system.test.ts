@@ -1,4 +1,4 @@
-// System parts: javac, maven.
+// System parts: javac, maven, postgres.
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';

@@ -189,7 +189,9 @@ export class MemoryStatus implements StatusStore {
   async findInstances(ids: readonly string[]): Promise<(InstanceRow | undefined)[]> {
     const found = await Promise.all(ids.map((id) => this.findInstance({ id })));
     const rows = found.map((row) => row && { ...row, job: row.endedAt ? row.job : undefined });
-    return page(rows, ids.length, (row) => row?.job ?? null).rows;
+    return page(rows, ids.length, (row) =>
+      row ? Buffer.concat([row.job ?? Buffer.alloc(0), Buffer.from(row.message)]) : null,
+    ).rows;
   }
 
   isIgnored(id: string): Promise<boolean> {
