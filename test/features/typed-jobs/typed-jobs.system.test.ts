@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { describe, expect, expectTypeOf, it } from 'vitest';
 import { z } from 'zod';
+import type { JobInput } from '../../../services/job-client/index.ts';
 import { type JobOptions, jobType } from '../../../services/task-tracker/job-type.ts';
 import { DoNotRetry, RetryLater } from '../../../services/task-tracker/index.ts';
 import { scene } from '../../harness/played/scene.ts';
@@ -258,4 +259,40 @@ it('a result has only the members that its schema reads, and a loose one has a D
   const { client } = (await scene(() => ({ ...strict.runner(() => row), ...loose.runner(() => row) }))).lts;
   expect((await client.run(strict.job({}))).message).toBe('{"id":1}');
   expect((await client.run(loose.job({}))).message).toBe('{"id":1,"created":"1970-01-01T00:00:00.000Z"}');
+});
+
+it('a schedule is strict about its payload only while a typed submit has written it', async () => {
+  const purge = jobType({ type: 'purge', node_group, payload: z.object({ days: z.int() }) });
+  const days: number[] = [];
+  const { lts } = await scene(() => purge.runner((payload) => void days.push(payload.days)));
+  const { schedules } = lts.client;
+  const name = { task_id: 'nightly', node_group };
+  const declared = (count: number) => purge.job({ days: count }, { task_id: 'nightly', cron_expression: '@yearly' });
+  const apply = (revision: number, job: JobInput) => lts.client.apply({ owner: 'app', revision, jobs: [job] });
+  const isStrict = async (): Promise<unknown> => (await schedules.get(name)).job?.whole_payload;
+  await apply(1, { ...declared(1), whole_payload: false });
+  await schedules.update({ ...name, payload: '{"days":2,"why":"audit"}' });
+  await apply(2, declared(1));
+  expect(await isStrict()).toBe(false);
+  await apply(3, declared(3));
+  expect(await isStrict()).toBe(true);
+  await schedules.update({ ...name, payload: '{"days":4,"why":"audit"}' });
+  await schedules.trigger(name);
+  await lts.settle();
+  expect(days).toEqual([4]);
+});
+
+it('the retry of a scheduled run drops no member, although its schedule has been edited since', async () => {
+  const old = jobType({ type: 'purge', node_group, payload: z.object({}) });
+  const added = jobType({ type: 'purge', node_group, payload: z.object({ dry_run: z.boolean() }) });
+  const { lts, effects } = await scene((done) => old.runner(() => void done.push('deleted')));
+  const name = { task_id: 'nightly', node_group };
+  await lts.client.submit(added.job({ dry_run: true }, { task_id: 'nightly', cron_expression: '@hourly' }));
+  await lts.advance('1h');
+  const { instance_id } = await lts.client.get(name);
+  await lts.client.cancel({ instance_id, node_group });
+  await lts.client.schedules.update({ ...name, payload: '{}', whole_payload: false });
+  const { jobs } = await lts.client.retry({ instance_id, node_group });
+  await lts.settle();
+  expect([jobs[0]?.outcome, effects]).toEqual(['RETRY_OUTCOME_ACCEPTED', []]);
 });

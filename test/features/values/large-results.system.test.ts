@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Runner } from '../../../services/task-tracker/index.ts';
+import { sizedMark } from '../../../shared/text/truncated.ts';
 import { scene } from '../../harness/played/scene.ts';
 
 const node_group = 'g';
@@ -80,4 +81,14 @@ it('the hook after the shards gets their large results', async () => {
   ).lts;
   const run = await client.run({ node_group, task_id: 't', type: 'export', sharding: { count: 2 } });
   expect(run.message).toBe('[200000,200000]');
+});
+
+it('a runner that reads the cut result of a part fails', async () => {
+  const main: Runner = async ({ runParts }) => {
+    const parts = await runParts('export', [{ name: 'all', type: 'echo', payload: `1,2${sizedMark(70_000)}` }]);
+    for await (const part of parts.results()) return part.result.split(',');
+    return [];
+  };
+  const { client } = (await scene(() => ({ main }))).lts;
+  await expect(client.run({ node_group, task_id: 't', type: 'main' })).rejects.toThrow('part all has 70000 bytes');
 });

@@ -63,6 +63,9 @@ export function withKeptEdits(
     ...fieldSets.filter((set) => set.some((name) => redeclared.includes(name))).flat(),
     ...(comparesHidden ? fieldsWithOtherHiddenValues(stored, job) : []),
   ]);
+  // This field describes the payload, so it stays exactly while an edited one does.
+  if (written.has('payload') || stored.payload.equals(job.payload)) written.add('whole_payload');
+  else written.delete('whole_payload');
   const kept = changeableFields.filter((name) => !written.has(name));
   const bytes = encodeJob({ ...job, ...pickFields(stored as unknown as Values, kept) });
   try {

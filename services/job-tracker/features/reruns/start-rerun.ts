@@ -136,9 +136,10 @@ function givenIn(
   job: Job__Output,
   scheduledAt: number,
 ): Omit<NonNullable<TriggerOrder['given']>, keyof InheritedFields> {
-  const { payload, content_type, ext_params, data_period: period, time_zone: zone } = job;
+  const { payload, whole_payload, content_type, ext_params, data_period: period, time_zone: zone } = job;
   return {
     payload,
+    whole_payload,
     content_type,
     ext_params,
     ...(job.sample && { sample: true }),

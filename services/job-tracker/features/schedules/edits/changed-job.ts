@@ -56,6 +56,7 @@ export function changedJob(job: Job__Output, change: Job__Output, fields: readon
     clear(cronFields);
     if (isEmptyValue(changed['daily_window']) && isEmptyValue(changed['repeat_count'])) changed['repeat_count'] = -1;
   }
+  if (names.has('payload')) clear(['whole_payload']);
   if (names.has('need_feedback') && !change.need_feedback) clear(['submit_node_group']);
   // The zone goes with the last field that needs it.
   const needsZone = (values: Values): boolean => zonedFields.some((name) => !isEmptyValue(values[name]));

@@ -31,7 +31,7 @@ export interface TriggerOrder extends Pick<ManualPeriod, 'nominal' | 'isOnlyFirs
   pin?: Job__Output['pin'];
   /** Payload, content type, parameters, period and shards of an earlier run, which replace those of the job. */
   given?:
-    | (Pick<Job__Output, 'payload' | 'content_type' | 'ext_params' | 'repeats' | 'rerun'> &
+    | (Pick<Job__Output, 'payload' | 'whole_payload' | 'content_type' | 'ext_params' | 'repeats' | 'rerun'> &
         Pick<Job, 'data_period' | 'sharding' | 'sample'>)
     | undefined;
 }
