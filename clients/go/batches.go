@@ -30,8 +30,8 @@ type attemptParts struct {
 	onWait func(awaitedType string)
 	stop   context.CancelCauseFunc
 
-	keyWarning, lossWarning sync.Once
-	failures                journal.Failures
+	lossWarning sync.Once
+	failures    journal.Failures
 
 	mutex sync.Mutex
 	// lastPart is the id of the newest part, which a restored store loses first.
@@ -81,12 +81,6 @@ func (p *attemptParts) runsElsewhere(part Part) bool {
 // storedJob returns the job of a part. The JobTracker adds what the part inherits from its run.
 func (p *attemptParts) storedJob(batch string, part Part) *ltspb.Job {
 	run, job := p.task.Job, proto.CloneOf(part.job)
-	if job.LimitKey != "" && (run.LimitKey != "" || run.GetRootRun().GetUnderKey()) {
-		p.keyWarning.Do(func() {
-			p.warn(fmt.Sprintf("lts: the limits of the key %s do not apply to part %s and similar parts, because their parent "+
-				"run has a key; limit them with MaxParallel", job.LimitKey, part.name))
-		})
-	}
 	if run.OnWorkerLoss == ltspb.OnWorkerLoss_ON_WORKER_LOSS_FAIL && job.OnWorkerLoss == 0 {
 		p.lossWarning.Do(func() {
 			p.warn("lts: on_worker_loss FAIL of a run does not apply to its parts; give each part FAIL or REQUEUE")

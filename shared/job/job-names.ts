@@ -58,4 +58,10 @@ export const parentCheck = message({
   },
 });
 
-export const rootRunCheck = message({ task_id: taskIdCheck, scheduled_time: time, scheduled: flag, under_key: flag });
+export const rootRunCheck = message({
+  task_id: taskIdCheck,
+  scheduled_time: time,
+  scheduled: flag,
+  under_key: flag,
+  key_depth: whole(1, 2 ** 31 - 1, ''),
+});

@@ -148,7 +148,7 @@ export interface CommonFields extends Pick<
 export interface NewStepJob extends CommonFields {
   /** Group that runs the step. Default: that of the workflow. */
   node_group?: string;
-  /** Key whose limits apply to this step across all runs. If a run around it has a key, that one applies instead. */
+  /** Key whose limits apply to this step across all runs. Under a run with a key, they apply separately at each depth. */
   limit_key?: string;
   sharding?: NewSharding | null;
   workflow?: NewWorkflow | null;

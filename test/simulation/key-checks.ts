@@ -1,5 +1,11 @@
 import { isStuck } from '../../services/job-tracker/core/recover/check-keys.ts';
-import { allKeys, heldByKeyUntil, type KeyLimits, mainKeyOf } from '../../services/job-tracker/store/key-store.ts';
+import {
+  allKeys,
+  heldByKeyUntil,
+  isStepKey,
+  type KeyLimits,
+  mainKeyOf,
+} from '../../services/job-tracker/store/key-store.ts';
 import type { Outcome, Transition } from '../../services/job-tracker/store/transitions.ts';
 import { Random } from './random.ts';
 import { keepsPlace } from './store/changes.ts';
@@ -78,14 +84,15 @@ export class KeyChecks {
       (other) => other !== row && other.nodeGroup === nodeGroup && other.policy.limitKey === policy.limitKey,
     );
     if (limits.isPaused) this.#violate(`${id} started while key ${name} is paused`);
-    if (this.#hurried.has(id) || mainKeyOf(policy.limitKey) !== policy.limitKey) return;
+    if (this.#hurried.has(id) || isStepKey(policy.limitKey)) return;
     const max = limits.inOrder ? 1 : limits.maxRunning;
     // A hurried run counts only from the next turn of its key.
     const running = others.filter((other) => keepsPlace(other) && !this.#hurried.has(other.id)).length + 1;
     if (running > (max ?? Infinity))
       this.#violate(`${running} runs of key ${name} run with ${id}, its limit is ${max}`);
     if (limits.inOrder && row.attempts === 1) this.#checkOrder(row, others);
-    if (limits.startsPerSecond !== undefined) this.#rates.started(name, row.partition, at, limits.startsPerSecond);
+    if (limits.startsPerSecond !== undefined)
+      this.#rates.started(`${nodeGroup} ${policy.limitKey}`, row.partition, at, limits.startsPerSecond);
   }
 
   #checkOrder({ id, seq, priority }: Row, others: readonly Row[]): void {

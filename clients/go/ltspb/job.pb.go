@@ -999,7 +999,8 @@ type Job struct {
 	Secrets []string `protobuf:"bytes,45,rep,name=secrets,proto3" json:"secrets,omitempty"`
 	// Key that the job shares with others of its group, such as a customer. Keys take turns, and each key has the limits
 	// of GroupLimits.key_* or of SetKeyLimits. Any text of up to 128 characters without NUL.
-	// A step has its own only if no run around it has one. Parts cannot have one.
+	// The limits apply separately at each depth, which is the number of enclosing runs with a key. A part can have a key
+	// only if it is a job of its own.
 	LimitKey string `protobuf:"bytes,46,opt,name=limit_key,json=limitKey,proto3" json:"limit_key,omitempty"`
 	// Time within which the run must begin, in milliseconds from its trigger_time, scheduled time or submission. A run
 	// that has not begun by then ends FAILED without running, at the latest when its turn comes. Retries of a run that
@@ -1735,9 +1736,11 @@ type RootRun struct {
 	ScheduledTime int64 `protobuf:"varint,2,opt,name=scheduled_time,json=scheduledTime,proto3" json:"scheduled_time,omitempty"`
 	// True if it is a run of a schedule.
 	Scheduled bool `protobuf:"varint,3,opt,name=scheduled,proto3" json:"scheduled,omitempty"`
-	// Internal. True if a run around this one has a limit_key, in any group. Its steps and parts then take no key of
-	// their own, because a run that holds one key while it waits for another could wait for ever.
-	UnderKey      *bool `protobuf:"varint,1000,opt,name=under_key,json=underKey,proto3,oneof" json:"under_key,omitempty"`
+	// Internal. True if a run around this one has a limit_key, in any group.
+	UnderKey *bool `protobuf:"varint,1000,opt,name=under_key,json=underKey,proto3,oneof" json:"under_key,omitempty"`
+	// Internal. With under_key: number of the runs around this one that have a limit_key. A run with a key adds 1 for its
+	// steps, and for parts that are jobs. If under_key comes without it, the limits of their keys do not apply to them.
+	KeyDepth      *int32 `protobuf:"varint,1001,opt,name=key_depth,json=keyDepth,proto3,oneof" json:"key_depth,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1798,6 +1801,13 @@ func (x *RootRun) GetUnderKey() bool {
 		return *x.UnderKey
 	}
 	return false
+}
+
+func (x *RootRun) GetKeyDepth() int32 {
+	if x != nil && x.KeyDepth != nil {
+		return *x.KeyDepth
+	}
+	return 0
 }
 
 // A wait. Its run is WAITING until its signal or decision comes, or until its deadline, which is its due time. Without
@@ -3748,14 +3758,17 @@ const file_ltspb_job_proto_rawDesc = "" +
 	"\x05pause\x18\x03 \x01(\x03H\x00R\x05pause\x88\x01\x01\x12\x18\n" +
 	"\awindows\x18\x04 \x03(\tR\awindows\x12\x1b\n" +
 	"\ttime_zone\x18\x05 \x01(\tR\btimeZoneB\b\n" +
-	"\x06_pause\"\x98\x01\n" +
+	"\x06_pause\"\xc9\x01\n" +
 	"\aRootRun\x12\x17\n" +
 	"\atask_id\x18\x01 \x01(\tR\x06taskId\x12%\n" +
 	"\x0escheduled_time\x18\x02 \x01(\x03R\rscheduledTime\x12\x1c\n" +
 	"\tscheduled\x18\x03 \x01(\bR\tscheduled\x12!\n" +
-	"\tunder_key\x18\xe8\a \x01(\bH\x00R\bunderKey\x88\x01\x01B\f\n" +
+	"\tunder_key\x18\xe8\a \x01(\bH\x00R\bunderKey\x88\x01\x01\x12!\n" +
+	"\tkey_depth\x18\xe9\a \x01(\x05H\x01R\bkeyDepth\x88\x01\x01B\f\n" +
 	"\n" +
-	"_under_key\"\x96\x01\n" +
+	"_under_keyB\f\n" +
+	"\n" +
+	"_key_depth\"\x96\x01\n" +
 	"\x04Wait\x12\x18\n" +
 	"\atimeout\x18\x01 \x01(\x03R\atimeout\x12\x16\n" +
 	"\x06signal\x18\x02 \x01(\tR\x06signal\x12\x1a\n" +

@@ -18,10 +18,6 @@ from ._texts import name_refusal
 from ._values import Json, encode
 
 _LOSS_WARNING = "on_worker_loss FAIL of a run does not apply to its parts; give each part FAIL or REQUEUE"
-_KEY_WARNING = (
-    "the limits of the key {} do not apply to part {} and similar parts, because their parent run has a key; "
-    "limit them with max_parallel of run_parts"
-)
 _LIVE_STATES = ["WAITING", "READY", "EXECUTING", "CANCELLING"]
 _FAILED_STATES = ["FAILED", "LOST", "CANCELLED"]
 # Other jobs of the group wait for the commit of a batch.
@@ -48,7 +44,6 @@ class Parts:
         self.failures = Failures()
         #: For each batch, the ids of the given parts that `add` had stored.
         self.joined: dict[str, set[str]] = {}
-        self._warns_of_key = bool(self._job.get("limit_key") or self._job.get("root_run", {}).get("under_key"))
 
     def add(self, parts: Iterable[Mapping[str, Any]]) -> int:
         count = 0
@@ -185,9 +180,6 @@ class Parts:
 
     def _stored_job_part(self, job: Json) -> Json:
         """In its run, a workflow with one step stands for a part of another group."""
-        if self._warns_of_key and job.get("limit_key"):
-            self._warns_of_key = False
-            self._link.log(_KEY_WARNING.format(job["limit_key"], job["name"]), "WARN")
         if not self.runs_elsewhere(job):
             return job
         name = job.pop("name")

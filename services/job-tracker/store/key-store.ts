@@ -18,6 +18,10 @@ import type { QueuedPlacement } from './transitions.ts';
  * index, so no counter can drift, and a turn can be repeated. Released runs join the back of the ready order, which
  * makes keys take turns. A run that is handed over to another worker counts as running, and is never held.
  *
+ * The limits of a key apply separately at each depth, the number of enclosing runs that have a key. A run keeps its place while
+ * it waits for its steps and parts, but those are deeper, so no cycle of waits can form. Each depth has a counter (`counterOf`),
+ * which the stores treat as a key of its own, except that it takes its limits, its pause and its rest from its main key.
+ *
  * Steps and parts work in the place of their run, and can outlast its attempt. The commit that ends the attempt then stores a
  * `KeyHold`, which counts as a running run of the key until the owner removes it with `freeKey`. There are two cases:
  *
@@ -42,6 +46,9 @@ export const maxWokenKeys = 256;
 /** Number of first ready rows of a group whose keys get a turn when the limits for all keys change. */
 export const maxTouchedRows = 10_000;
 
+/** Maximum depth at which the limits of keys apply. The name of a counter has one digit for it. */
+export const maxKeyDepth = 8;
+
 /** The name under which the limits for all keys of a group are stored. */
 export const allKeys = '';
 
@@ -56,16 +63,36 @@ export function keyTextOf(stored: string): string {
 }
 
 /**
- * Returns the key of the steps that run under a key. It takes turns and follows the pause and the rest of its main key, but
- * has no limits: their run has the place already, and would wait for itself. These keys sort after all others.
+ * Returns the key of the steps that have none, but run under a key. It takes turns and follows the pause and the rest of its main
+ * key, but has no limits: their run has the place already, and would wait for itself. These keys sort after all others.
  */
 export function stepKeyOf(key: string): string {
   return `~${mainKeyOf(key)}`;
 }
 
-/** The reverse of `stepKeyOf`. Other keys stay. */
+export function isStepKey(key: string): boolean {
+  return key.startsWith('~');
+}
+
+/** Returns the counter of a main key at a depth, such as ^1^acme. Without a known depth, only a key of steps is safe. */
+export function counterOf(key: string, depth: number | undefined): string {
+  if (depth === undefined || depth > maxKeyDepth) return stepKeyOf(key);
+  return depth === 0 ? key : `^${depth}^${key}`;
+}
+
+/** Returns the depth of a counter. It is 0 for other keys. */
+export function depthOfCounter(key: string): number {
+  return key.startsWith('^') ? Number(key[1]) : 0;
+}
+
+/** The reverse of `stepKeyOf` and `counterOf`. Other keys stay. */
 export function mainKeyOf(key: string): string {
-  return key.startsWith('~') ? key.slice(1) : key;
+  return isStepKey(key) ? key.slice(1) : key.startsWith('^') ? key.slice(3) : key;
+}
+
+/** Returns a main key and all keys that follow its pause and its rest. */
+export function familyOf(key: string): string[] {
+  return [...Array.from({ length: maxKeyDepth + 1 }, (_, depth) => counterOf(key, depth)), stepKeyOf(key)];
 }
 
 /** Holds the runs of a key until a time, unless it rests longer already. */
@@ -87,7 +114,7 @@ export interface KeyHold {
 
 /** Whether a run can leave a hold. Keys of steps have no limits, and so need none. */
 export function leavesHold(key: string | undefined, attempts: number): key is string {
-  return key !== undefined && attempts > 0 && mainKeyOf(key) === key;
+  return key !== undefined && attempts > 0 && !isStepKey(key);
 }
 
 /** Removes a hold, if it exists. */
@@ -110,7 +137,7 @@ export interface KeyLimits {
 /** A change of the limits of a key. Null removes a limit, and omitted ones stay. */
 export type KeyLimitChange = { [name in keyof KeyLimits]?: NonNullable<KeyLimits[name]> | null };
 
-/** Replaces the limits of one key, or of `allKeys`. An unknown group is created. */
+/** Replaces the limits of one main key, or of `allKeys`. An unknown group is created. */
 export interface LimitKey {
   kind: 'limitKey';
   partition: number;

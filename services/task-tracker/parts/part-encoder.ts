@@ -6,7 +6,6 @@ import { rootForJobs, rootForPlainParts } from '../../../shared/workflow/passed-
 import { partStepName, proxyOf } from '../../../shared/workflow/step-elsewhere.ts';
 import { DoNotRetry } from '../run/outcome.ts';
 import type { JobPart, NamedPart } from '../run/runner.ts';
-import { keysOfSteps, withoutKeys } from '../workflow/step-job.ts';
 import { checkedJobOf, isElsewhere, isGivenAsJob } from './job-part.ts';
 import type { PartsOwner } from './parts-owner.ts';
 import type { Part } from './send-parts.ts';
@@ -62,18 +61,9 @@ export class PartEncoder {
   encodeJobPart(part: JobPart, place: PartPlace): Part {
     const { name } = part;
     requireName(name);
-    const { nodeGroup, limitKey, root } = this.#owner;
+    const { nodeGroup } = this.#owner;
     this.#warnOfWorkerLoss(part);
-    let job = checkedJobOf(part, nodeGroup);
-    const lostKey = (limitKey || root.under_key) && (job.limit_key || keysOfSteps(job)[0]);
-    if (lostKey) {
-      const around = limitKey ? `this run has the key ${limitKey}` : 'a parent of this run has a key';
-      this.#warnOnce(
-        'limit_key',
-        `the limits of the key ${lostKey} do not apply to part ${name} and similar parts, because ${around}; limit them with max_parallel of runParts`,
-      );
-      job = withoutKeys(job);
-    }
+    const job = checkedJobOf(part, nodeGroup);
     this.hasNames = true;
     const stored = isElsewhere(part, nodeGroup) ? proxyOf(partStepName, job) : job;
     const bytes = encodeJob({ ...stored, task_id: name, node_group: nodeGroup });

@@ -6,6 +6,7 @@ import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.ts';
 import { encodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
 import { checkJob } from '../../../shared/job/check-job.ts';
 import { elsewhereId } from '../../../shared/workflow/elsewhere-id.ts';
+import { rootForJobs } from '../../../shared/workflow/passed-root.ts';
 import {
   onlyStepElsewhere,
   partStepName,
@@ -19,7 +20,7 @@ import type { OwnerCalls } from '../parts/owner-calls.ts';
 import { sendParts } from '../parts/send-parts.ts';
 import { Outcome } from '../run/outcome.ts';
 import type { WorkflowContext } from './run-workflow.ts';
-import { withDataOf, withoutKeys } from './step-job.ts';
+import { withDataOf } from './step-job.ts';
 import { messageOf } from '../../../shared/errors/lts-error.ts';
 
 const maxPollPauseMs = 1_000;
@@ -53,14 +54,13 @@ export async function runElsewhere(context: WorkflowContext, run: Job__Output, s
   context.calls.proxies++;
   const find = (): Promise<Instance__Output | undefined> => findInstance(calls, signal, jobRef);
   const submit = async (): Promise<void> => {
-    const own = withDataOf(run, step, undefined);
     const job = checkJob({
-      ...(root.under_key ? withoutKeys(own) : own),
+      ...withDataOf(run, step, undefined),
       ...jobRef,
       task_id: taskOfStep(run.parent?.instance_id || instanceId, step.name ?? ''),
       inputs: run.inputs,
       repeats: await earlierJobOf(context, calls, run, step),
-      root_run: root,
+      root_run: rootForJobs(root, run.limit_key),
       data_period: context.fixedPeriod,
       ...traceFields(context.trace),
     });

@@ -29,7 +29,7 @@ import type { OwnerCalls } from '../parts/owner-calls.ts';
 import type { NewStep, RunParts } from '../parts/run-parts.ts';
 import { Outcome } from '../run/outcome.ts';
 import type { RunnerContext } from '../run/runner.ts';
-import { type Item, jobOfStep, keysOfSteps } from './step-job.ts';
+import { type Item, jobOfStep } from './step-job.ts';
 import { runElsewhere, stepToPassOn } from './run-elsewhere.ts';
 import { type EarlierWork, partsOf, readEarlierWork } from './earlier-work.ts';
 import { LargeResults } from './large-results.ts';
@@ -98,9 +98,6 @@ function submittedTo({ workflow }: Job, own: string): string[] {
 async function runSteps(context: WorkflowContext, job: Job__Output): Promise<unknown> {
   const elsewhere = await stepToPassOn(context, job);
   if (elsewhere !== undefined) return runElsewhere(context, job, elsewhere);
-  const otherKey = job.limit_key && keysOfSteps(job).find((key) => key !== job.limit_key);
-  if (otherKey && context.attempt === 1)
-    context.log.warn(`the steps run under the limit_key of the workflow, ${job.limit_key}, and not under ${otherKey}`);
   const each = forEachOfRun(job.workflow ?? {});
   const items = each && itemsOf(job, each.signal_suffix);
   // An item run can be retried by itself, with another payload.

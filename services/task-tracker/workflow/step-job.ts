@@ -9,7 +9,6 @@ import { proxyOf } from '../../../shared/workflow/step-elsewhere.ts';
 import { inputsOf, maxInputBytes } from '../../../shared/workflow/step-inputs.ts';
 import { itemText, listAt, stringItemType } from '../../../shared/workflow/step-items.ts';
 import { withSignalSuffix } from '../../../shared/workflow/item-signals.ts';
-import { withJobs } from '../../../shared/workflow/with-jobs.ts';
 
 /** Maps whose entries a step inherits from its workflow. */
 const mergedFields = fieldsWhere(({ inSteps }) => inSteps === 'merged');
@@ -28,27 +27,14 @@ export interface Item {
  */
 export function jobOfStep(run: Job__Output, step: Step, plan: StepPlan, item: Item | undefined): Job {
   const name = step.name ?? '';
-  const own = step.for_each
+  const job = step.for_each
     ? itemRunOf(run, step, plan)
     : item
       ? jobOfItem(run, step, item)
       : withDataOf(run, step, step.input ? inputOf(step.input, plan) : undefined);
-  const job = run.limit_key || run.root_run?.under_key ? withoutKeys(own) : own;
   const inputs = inputsOfStep(run, step, plan);
   const isElsewhere = (job.node_group || run.node_group) !== run.node_group;
   return { ...(isElsewhere ? proxyOf(name, job) : job), task_id: name, node_group: run.node_group, inputs };
-}
-
-/** Removes the keys at any depth. A run that holds a key while it waits for another, in any group, could wait for ever. */
-export function withoutKeys({ limit_key: _key, ...job }: Job): Job {
-  return job.workflow ? { ...job, workflow: withJobs(job.workflow, withoutKeys) } : job;
-}
-
-/** The keys of a job's steps, at any depth. */
-export function keysOfSteps({ workflow }: Job): string[] {
-  return (workflow?.steps ?? [])
-    .flatMap(({ job }) => [job?.limit_key ?? '', ...keysOfSteps(job ?? {})])
-    .filter(Boolean);
 }
 
 function jobOfItem(run: Job__Output, step: Step, { json, signalSuffix }: Item): Job {

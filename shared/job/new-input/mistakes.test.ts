@@ -21,7 +21,6 @@ const wait = { signal: 'file', timeout: 9 };
 const lateFile: Step = { optional: true, job: { wait } };
 
 it.each<[Job, string]>([
-  [{ limit_key: 'a', ...around(around({ limit_key: 'b' })) }, 'step s: step s: limit_key has no effect'],
   [{ sharding: { loads: [5, 1] } }, 'give sharding.count'],
   [{ wait: { signal: 'x', timeout: 0, succeed_on_timeout: true } }, 'after 366 days'],
   [pair({ disabled: true }, { conditions }), 'step b fails when it needs its condition on step a'],
@@ -44,7 +43,7 @@ it.each<Job>([
   pair({ optional: true, job: { wait: { ...wait, succeed_on_timeout: true } } }),
   pair({ optional: true, job: { wait: { approval: true, timeout: 9 } } }),
   around({ limit_key: 'b' }),
-  { limit_key: 'a', ...around({ limit_key: 'a' }) },
+  { limit_key: 'a', ...around(around({ limit_key: 'b' })) },
   { script: { program: 'sh' }, content_type: 'application/json' },
   { max_retry_times: 1, retry_policy: { law: 'RETRY_LAW_EXPONENTIAL', delay: 1, max_delay: 9 } },
   { execution_timeout: 9, ...around({ wait: { approval: true, text: 'Pay?', timeout: 8 } }) },

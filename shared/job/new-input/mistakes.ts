@@ -37,21 +37,14 @@ export function mistakesOf(job: AnyJob): string[] {
     found.push(
       'the periods of closed days would get no run; give calendar.shift NEXT to run them on the next open day, or SKIP to leave them out',
     );
-  collect(job, outermost, (text) => found.push(text));
+  collect(job, Infinity, (text) => found.push(text));
   return found;
 }
 
-/** The shortest timeout and the outermost key of the workflows around a job. */
-interface Around {
-  limitMs: number;
-  key: string;
-}
-
-const outermost: Around = { limitMs: Infinity, key: '' };
-
 type Note = (text: string) => unknown;
 
-function collect(job: AnyJob, { limitMs, key }: Around, note: Note): void {
+/** @param limitMs the shortest timeout of the workflows around the job */
+function collect(job: AnyJob, limitMs: number, note: Note): void {
   if (job.retry_policy) ofRetries(job, note);
   if (job.wait) ofWait(job, limitMs, note);
   if (job.sharding) ofShards(job, job.sharding, note);
@@ -63,14 +56,11 @@ function collect(job: AnyJob, { limitMs, key }: Around, note: Note): void {
   // Clients set these two types themselves.
   if (job.script && !/^(application\/json|text\/plain)/.test(job.content_type ?? ''))
     unused(job, ['content_type'], 'on a script', note);
-  if (key && job.limit_key && job.limit_key !== key)
-    note("limit_key has no effect, because the step runs under the key of the run around it; give it the limit_key ''");
   if (!job.workflow) return;
   const { steps = [], total_timeout: total } = job.workflow;
   const innerMs = Math.min(limitMs, Number(job.execution_timeout) || Infinity, Number(total) || Infinity);
-  const inner = { limitMs: innerMs, key: key || (job.limit_key ?? '') };
   ofEdges(steps, note);
-  for (const { name, job: step } of steps) if (step) collect(step, inner, (text) => note(`step ${name}: ${text}`));
+  for (const { name, job: step } of steps) if (step) collect(step, innerMs, (text) => note(`step ${name}: ${text}`));
 }
 
 function ofEdges(steps: readonly Step[], note: Note): void {

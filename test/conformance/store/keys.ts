@@ -1,9 +1,12 @@
 import { beforeEach, expect, it } from 'vitest';
+import { isStuck } from '../../../services/job-tracker/core/recover/check-keys.ts';
 import {
   allKeys,
   type FreeKey,
   heldByKeyUntil,
   type KeyLimits,
+  counterOf,
+  maxKeyDepth,
   stepKeyOf,
   storedKeyOf,
 } from '../../../services/job-tracker/store/key-store.ts';
@@ -131,6 +134,56 @@ export function keys(fixture: () => StoreFixture): void {
     expect(await after([rest(t0 + 50), rest(t0 + 10), limitKey(key, {})], t0 + 49)).toEqual([]);
     expect(await after([], t0 + 50)).toEqual(all);
     expect(await after([rest(t0 + 99), limitKey(key, {}, { endsRest: true })], t0 + 50)).toEqual(all);
+  });
+
+  /** Two runs of the key a at each of these depths, named by the depth and a letter. */
+  const atDepths = (...depths: number[]): Admit[] =>
+    depths.flatMap((depth) => ['x', 'y'].map((name) => keyed(counterOf('a', depth), `${depth}${name}`)));
+  const readyNames = (transitions: Transition[], now = t0): Promise<string> =>
+    turn(transitions, now).then(async () => (await ready()).toSorted().join());
+
+  it('applies the limits of a key, and their changes, at each depth', async () => {
+    await limited({ maxRunning: 1 }, atDepths(0, 1, maxKeyDepth));
+    expect(await readyNames([])).toBe('0x,1x,8x');
+    expect(await readyNames([limitKey('a', { maxRunning: 2 })])).toBe('0x,0y,1x,1y,8x,8y');
+    expect(await readyNames([limitKey('a', { inOrder: true })])).toBe('0x,1x,8x');
+    expect(await readyNames([limitKey('a', {}), ...(await startAll(t0))])).toBe('');
+    expect(await readyNames([finish(await seqOf('1x'))])).toBe('1y');
+    expect(await readyNames([limitKey(allKeys, {})])).toBe('0y,1y,8y');
+    expect(await open.store.status.listKeys('group', 'limits', '', 10)).toEqual([]);
+  });
+
+  it('gives each depth the rate of its key', async () => {
+    await turn([limitKey('a', { startsPerSecond: 1 }), ...atDepths(0, 1)]);
+    expect(await readyNames([])).toBe('0x,1x');
+    expect(await readyNames(await startAll(t0))).toBe('');
+    expect(await readyNames([], t0 + 999)).toBe('');
+    expect(await readyNames([], t0 + 1_000)).toBe('0y,1y');
+  });
+
+  it('holds all depths by the pause and the rest of their key', async () => {
+    const rest = (until: number): Transition => ({ kind: 'rest', partition: 0, nodeGroup: 'group', key: 'a', until });
+    const all = '1x,1y,8x,8y';
+    expect(await readyNames(atDepths(1))).toBe('1x,1y');
+    expect(await readyNames([limitKey('a', { isPaused: true })])).toBe('');
+    expect(await readyNames(atDepths(maxKeyDepth))).toBe('');
+    expect((await open.store.status.findKeys('group', [counterOf('a', 1)], 10)).map(isStuck)).toEqual([false]);
+    expect(await readyNames([limitKey('a', {})])).toBe(all);
+    expect(await readyNames([rest(t0 + 50)], t0 + 49)).toBe('');
+    expect(await readyNames([], t0 + 50)).toBe(all);
+    expect(await readyNames([rest(t0 + 99)], t0 + 50)).toBe('');
+    expect(await readyNames([limitKey('a', {}, { endsRest: true })], t0 + 50)).toBe(all);
+  });
+
+  it('keeps the place of a cancelled run at its depth', async () => {
+    const jobs = atDepths(1);
+    const hold = { nodeGroup: 'group', key: counterOf('a', 1), id: jobs[0]?.id ?? '' };
+    await limited({ maxRunning: 1 }, jobs);
+    await turn(await startAll(t0));
+    const end = finish(await seqOf('1x'), { next: { state: 'CANCELLED' } });
+    expect(await readyNames([end, ...atDepths(0)])).toBe('0x');
+    expect(await open.store.status.listKeyHolds()).toEqual([hold]);
+    expect(await readyNames([{ kind: 'freeKey', partition: 0, ...hold }])).toBe('0x,1y');
   });
 
   it.each<[string, (seq: number) => Transition[]]>([

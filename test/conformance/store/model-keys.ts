@@ -1,5 +1,5 @@
 import * as fc from 'fast-check';
-import { allKeys, type KeyLimits } from '../../../services/job-tracker/store/key-store.ts';
+import { allKeys, counterOf, type KeyLimits } from '../../../services/job-tracker/store/key-store.ts';
 import type { Outcome, Transition } from '../../../services/job-tracker/store/transitions.ts';
 
 /** One random step that only matters with keys. */
@@ -9,7 +9,9 @@ export type KeyStep =
   | { do: 'freeKey'; pick: number; ifOutlivesParts: true | undefined }
   | { do: 'cancelParts'; pick: number };
 
-export const modelKeys: readonly string[] = ['a', 'b c'];
+const mainKeys = ['a', 'b c'];
+/** The keys of runs. */
+export const modelKeys: readonly string[] = [...mainKeys, counterOf('a', 1)];
 
 const limits = fc.record(
   { maxRunning: fc.constantFrom(1, 2), startsPerSecond: fc.constantFrom(0.5, 1, 2.5, 70), inOrder: fc.boolean() },
@@ -20,7 +22,7 @@ export const keyStep: fc.Arbitrary<KeyStep> = fc.oneof(
   fc.record({ do: fc.constant('limitKey' as const), key: fc.constant(allKeys), limits }),
   fc.record({
     do: fc.constant('limitKey' as const),
-    key: fc.constantFrom(...modelKeys),
+    key: fc.constantFrom(...mainKeys),
     limits: fc.oneof(limits, limits, fc.constant({ isPaused: true })),
   }),
   fc.record({

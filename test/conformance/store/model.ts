@@ -336,7 +336,7 @@ class Comparison {
       if (transition === undefined || each.do === 'again' || !this.#hasKeys) return transition ?? [];
       return withKey(
         transition,
-        each.do === 'admit' ? [undefined, 'a', ...modelKeys][(this.#time + each.task) % 4] : undefined,
+        each.do === 'admit' ? [undefined, 'a', ...modelKeys][(this.#time + each.task) % 5] : undefined,
         steps.length === 1,
       );
     });

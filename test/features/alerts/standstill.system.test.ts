@@ -112,6 +112,11 @@ function casesOf(random: Random): Case[] {
       ],
     ],
     ['KEY_PAUSED', [{ limit_key: 'paused' }]],
+    ['KEY_PAUSED', [{ limit_key: 'k', ...inStep({ limit_key: 'paused' }) }]],
+    [
+      'KEY_BLOCKED',
+      ['a', 'b'].map((key) => ({ task_id: key, limit_key: key, ...inStep({ type: 'hangs', limit_key: 'k' }) })),
+    ],
     ['', [{ ...retried, retry_policy: { delay: '1d' } }]],
     ['', [{ ...often, time_zone: 'UTC', calendar: { name: 'c' } }]],
     ['', ['a', 'b', 'c', 'd'].map((task_id) => ({ task_id })), { limits: { starts_per_second: 0.002 } }],

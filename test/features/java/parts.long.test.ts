@@ -118,7 +118,7 @@ it('a cancel stops the run and its parts', async () => {
   expect([numbers('begin', only), numbers('done', only)]).toEqual([[1, 2], []]);
 });
 
-it('parts run in the group of their type, and take no key under a run that has one', async () => {
+it('parts run in the group of their type, and do not wait for the key of their run', async () => {
   const [home, away] = [worker('home', 1), worker('away', 2)];
   expect((await server.client.run(mapJob('home', { count: 3, group: 'away' }))).message).toBe('6');
   await eventually(() => numbers('done', away).length === 3);
@@ -128,7 +128,7 @@ it('parts run in the group of their type, and take no key under a run that has o
   const keyed = mapJob('home', { count: 3, hasKeys: true }, { limit_key: 'customer' });
   const { instance_id, message } = await server.client.run(keyed);
   expect(message).toBe('6');
-  expect(await server.client.logs({ instance_id })).toMatchObject([{ text: expect.stringContaining('do not apply') }]);
+  expect(await server.client.logs({ instance_id })).toEqual([]);
 });
 
 it('a shard cannot wait for parts', async () => {

@@ -1,7 +1,6 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { jobType } from '../../../services/task-tracker/job-type.ts';
 import { scene, step } from '../../harness/played/scene.ts';
-import { submitKept } from '../../kit/submit-kept.ts';
 
 const fixed = jobType({ type: 'default', node_group: 'g', limit_key: 'k' });
 const computed = jobType<string>({ type: 'default', node_group: 'g', limit_key: (name) => name });
@@ -44,8 +43,7 @@ it('a step does not wait for the key that its run holds, also by way of another 
   const back = { steps: [step('back', [], { job: fixed.step() })] };
   const steps = [step('away', [], { job: { node_group: 'bank', workflow: back, limit_key: 'other' } })];
   const job = { task_id: 't', node_group: 'g', limit_key: 'k', workflow: { steps } };
-  await expect(submit(job)).rejects.toThrow('limit_key has no effect');
-  const { instance_id: id } = await submitKept(lts, job);
+  const { instance_id: id } = await submit(job);
   await lts.advance('1m');
-  expect([effects, await lts.logs(id)]).toEqual([['back'], [expect.stringContaining('not under other')]]);
+  expect([effects, await lts.logs(id)]).toEqual([['back'], []]);
 });

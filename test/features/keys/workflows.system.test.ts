@@ -35,7 +35,7 @@ it('a pause of a key holds the further steps of its workflows, and its limit doe
   expect(effects).toEqual(['call']);
 });
 
-it('the key of a step limits it across runs, unless a run around it has a key', async () => {
+it('the key of a step limits it across runs, and separately under a run with a key', async () => {
   const { lts, client, effects } = await restartableScene();
   await client.limits.setKey({ ...key, starts_per_second: 1 / 60, max_running: 1 });
   const job = { type: 'default', limit_key: 'k' };

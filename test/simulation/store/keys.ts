@@ -2,22 +2,25 @@ import {
   afterStart,
   chooseMoves,
   heldToRead,
+  inheritedRules,
   planHurry,
   planTurn,
   type KeyFacts,
+  type KeyRules,
   limitsRunning,
   needsTurnAfterStart,
   placesForAdmits,
   rankInKey,
-  stepKeyFacts,
 } from '../../../services/job-tracker/store/common/key-turn.ts';
 import type { keyPhases } from '../../../services/job-tracker/store/common/key-limit-columns.ts';
 import {
   allKeys,
+  familyOf,
   type FreeKey,
   heldByKeyUntil,
   type Hurry,
   type HurryOutcome,
+  isStepKey,
   type KeyLimits,
   type KeyRow,
   leavesHold,
@@ -27,7 +30,6 @@ import {
   maxTouchedRows,
   maxWokenKeys,
   type Rest,
-  stepKeyOf,
 } from '../../../services/job-tracker/store/key-store.ts';
 import { compareReady } from '../../../services/job-tracker/store/ready-key.ts';
 import { heldUntil } from '../../../services/job-tracker/store/schedule-store.ts';
@@ -58,10 +60,16 @@ export function ownLimits(tables: Tables, nodeGroup: string, key: string): KeyLi
   return tables.keys.get(nameOf(nodeGroup, key))?.limits ?? {};
 }
 
+function rulesOfKey(tables: Tables, nodeGroup: string, key: string): KeyRules {
+  const main = tables.keys.get(nameOf(nodeGroup, mainKeyOf(key)));
+  const limits = limitsInForce(main?.limits ?? {}, ownLimits(tables, nodeGroup, allKeys));
+  const rules = { limits, restsUntil: main?.restsUntil };
+  return mainKeyOf(key) === key ? rules : inheritedRules(key, rules);
+}
+
 /** Returns the limits in force for a key. */
 export function limitsOfKey(tables: Tables, nodeGroup: string, key: string): KeyLimits {
-  if (mainKeyOf(key) !== key) return { isPaused: ownLimits(tables, nodeGroup, mainKeyOf(key)).isPaused };
-  return limitsInForce(ownLimits(tables, nodeGroup, key), ownLimits(tables, nodeGroup, allKeys));
+  return rulesOfKey(tables, nodeGroup, key).limits;
 }
 
 function ranked(row: Row): { row: Row; priority: number; seq: number } {
@@ -165,7 +173,7 @@ export function limitKey(tables: Tables, t: LimitKey): { kind: 'limitKey' } {
   storedKey(tables, t).limits = Object.fromEntries(Object.entries(limits).filter(([, value]) => value !== undefined));
   if (key !== allKeys) {
     if (t.endsRest) storedKey(tables, t).restsUntil = undefined;
-    noteWithSteps(tables, t);
+    noteFamily(tables, t);
     return { kind: 'limitKey' };
   }
   if (!hasLimits(limits)) tables.keys.delete(nameOf(nodeGroup, key));
@@ -183,12 +191,12 @@ export function rest(tables: Tables, t: Rest): { kind: 'rest' } {
   if (!tables.groups.has(t.nodeGroup)) tables.groups.set(t.nodeGroup, { partition: t.partition, limits: undefined });
   const stored = storedKey(tables, t);
   stored.restsUntil = Math.max(stored.restsUntil ?? 0, t.until);
-  noteWithSteps(tables, t);
+  noteFamily(tables, t);
   return { kind: 'rest' };
 }
 
-function noteWithSteps(tables: Tables, t: LimitKey | Rest): void {
-  for (const key of [t.key, stepKeyOf(t.key)]) tables.notedKeys.set(nameOf(t.nodeGroup, key), { ...t, key });
+function noteFamily(tables: Tables, t: LimitKey | Rest): void {
+  for (const key of familyOf(t.key)) tables.notedKeys.set(nameOf(t.nodeGroup, key), { ...t, key });
 }
 
 export function giveTurns(tables: Tables, t: Promote, outcome: PromoteOutcome): void {
@@ -197,7 +205,7 @@ export function giveTurns(tables: Tables, t: Promote, outcome: PromoteOutcome): 
   const noted = [...tables.notedKeys].filter(([, { partition }]) => partition === t.partition);
   const served = noted.filter(([name, { nodeGroup, key }]) => {
     const { retrying, held, ready } = runsOfKey(tables, nodeGroup, key);
-    return tables.keys.has(name) || mainKeyOf(key) !== key || retrying.length + held.length + ready.length > 0;
+    return tables.keys.has(name) || isStepKey(key) || retrying.length + held.length + ready.length > 0;
   });
   for (const [, each] of served)
     giveTurn(tables, served.length === 1 ? t : { ...t, room: 0 }, storedKey(tables, each), outcome);
@@ -205,14 +213,12 @@ export function giveTurns(tables: Tables, t: Promote, outcome: PromoteOutcome): 
 }
 
 function factsOf(tables: Tables, nodeGroup: string, key: string): KeyFacts {
-  const limits = limitsOfKey(tables, nodeGroup, key);
   const { retrying, running } = runsOfKey(tables, nodeGroup, key);
   const taken = running.length + holdsOn(tables, nodeGroup, key).length;
   const fullAt = tables.keys.get(nameOf(nodeGroup, key))?.fullAt;
-  const restsUntil = tables.keys.get(nameOf(nodeGroup, mainKeyOf(key)))?.restsUntil;
-  const rules = mainKeyOf(key) === key ? { restsUntil } : stepKeyFacts(limits, restsUntil);
+  const rules = rulesOfKey(tables, nodeGroup, key);
   const burstMs = tables.groups.get(nodeGroup)?.limits?.burstMs;
-  return { limits, running: taken, isRetrying: retrying.length > 0, fullAt, ...rules, burstMs };
+  return { running: taken, isRetrying: retrying.length > 0, fullAt, ...rules, burstMs };
 }
 
 function giveTurn(tables: Tables, t: Promote, stored: StoredKey, outcome: PromoteOutcome): void {

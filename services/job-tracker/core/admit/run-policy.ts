@@ -1,8 +1,9 @@
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
 import { retryLawOf } from '../../../../shared/job/ends/retry-delay.ts';
+import { keyDepthOf } from '../../../../shared/workflow/passed-root.ts';
 import type { RunPolicy } from '../../store/queue-rows.ts';
 import { placementOf } from './placement-of.ts';
-import { storedKeyOf } from '../../store/key-store.ts';
+import { counterOf, storedKeyOf } from '../../store/key-store.ts';
 
 /** Returns the run policy of a job: the fields that decide about retries and timeouts. */
 export function policyOf(job: Job__Output): RunPolicy {
@@ -21,7 +22,7 @@ export function policyOf(job: Job__Output): RunPolicy {
   if (job.root_run && !job.workflow) policy.rootTime = job.root_run.scheduled_time;
   if (job.followers.length > 0) policy.followers = job.followers;
   if (job.title !== '' || job.description !== '' || job.original_task_id) policy.titled = true;
-  if (job.limit_key !== '') policy.limitKey = storedKeyOf(job.limit_key);
+  if (job.limit_key !== '') policy.limitKey = counterOf(storedKeyOf(job.limit_key), keyDepthOf(job.root_run));
   if (job.start_within > 0) policy.startWithinMs = job.start_within;
   if (job.max_debounce > 0) policy.maxDebounceMs = job.max_debounce;
   if (job.passes_messages) policy.passesMessages = 'first';

@@ -1,5 +1,5 @@
 import type { GroupQueue } from '../queue/owned-groups.ts';
-import type { KeyRow } from '../../store/key-store.ts';
+import { type KeyRow, keyTextOf, mainKeyOf } from '../../store/key-store.ts';
 import type { WithStatus } from '../../store/status-store.ts';
 import type { Repairs } from './repairs.ts';
 
@@ -33,8 +33,8 @@ export class KeyCheck {
     const names = await store.status.listKeys(group.name, 'runs', this.#cursors.get(group) ?? '', keysPerStep);
     this.#cursors.set(group, names[keysPerStep - 1] ?? '');
     for (const { key } of (await store.status.findKeys(group.name, names, 1)).filter(isStuck)) {
-      await rewriteKey(group.name, key);
-      this.#repairs.count('STUCK_KEY', { group: group.name, key });
+      await rewriteKey(group.name, mainKeyOf(key));
+      this.#repairs.count('STUCK_KEY', { group: group.name, key: keyTextOf(key) });
     }
   }
 }

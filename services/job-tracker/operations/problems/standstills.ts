@@ -14,7 +14,8 @@ import { type GuardedRuns, type GuardedTask, taskName } from '../../features/sch
 import { isOncePerPeriod } from '../../features/schedules/periods/periods.ts';
 import { explainKey } from '../status/explain/explain-key.ts';
 import { newestRuns } from '../../store/find-runs.ts';
-import { keyTextOf, mainKeyOf, stepKeyOf } from '../../store/key-store.ts';
+import { isStepKey, keyTextOf, mainKeyOf, stepKeyOf } from '../../store/key-store.ts';
+import { findKeyTotals } from '../status/limits/key-totals.ts';
 import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 import type { JoinStore } from '../../features/schedules/followers/join.ts';
 import { type FollowerCheckDeps, MissingFollowers } from './missing-followers.ts';
@@ -261,9 +262,9 @@ export class Standstills {
     isRetry = false,
   ): Promise<Finding[]> {
     const { store, groups, clock } = this.#deps;
-    const [row] = key === mainKeyOf(key) ? await store.status.findKeys(nodeGroup, [key], maxCounted) : [];
-    if (!row?.held || (isRetry && row.holder !== why.instance_id)) return [];
-    const { reason } = explainKey(nodeGroup, row, groups.groups.get(nodeGroup)?.keyLimits ?? {}, clock.now());
+    const [row, main] = isStepKey(key) ? [] : await store.status.findKeys(nodeGroup, [key, mainKeyOf(key)], maxCounted);
+    if (!row?.held || !main || (isRetry && row.holder !== why.instance_id)) return [];
+    const { reason } = explainKey(nodeGroup, row, groups.groups.get(nodeGroup)?.keyLimits ?? {}, clock.now(), main);
     if (reason !== 'WAIT_REASON_KEY_RUNNING') return [];
     return [{ kind: 'KEY_BLOCKED', node_group: nodeGroup, subject: keyTextOf(key), count: row.held, ...why }];
   }
@@ -294,7 +295,7 @@ export class Standstills {
     const { status } = this.#deps.store;
     const limited = await status.findKeys(nodeGroup, await status.listKeys(nodeGroup, 'limits', '', maxLimitedKeys), 1);
     const paused = limited.flatMap(({ key, ownLimits }) => (ownLimits.isPaused ? [key, stepKeyOf(key)] : []));
-    return (await status.findKeys(nodeGroup, paused, maxCounted))
+    return (await findKeyTotals(this.#deps.store, nodeGroup, paused, maxCounted))
       .filter(({ held }) => held > 0)
       .slice(0, maxPausedKeys)
       .map(({ key, held }) => ({ kind: 'KEY_PAUSED', node_group: nodeGroup, subject: keyTextOf(key), count: held }));

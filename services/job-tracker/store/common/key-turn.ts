@@ -1,5 +1,5 @@
 import { urgentPriority } from '../../../../shared/job/limit-fields.ts';
-import { type KeyLimits, maxReadyPerKey } from '../key-store.ts';
+import { isStepKey, type KeyLimits, maxReadyPerKey } from '../key-store.ts';
 import type { ReadyKey } from '../queue-rows.ts';
 import { heldUntil } from '../schedule-store.ts';
 import type { QueuedPlacement } from '../transitions.ts';
@@ -41,6 +41,9 @@ export interface KeyFacts {
   room?: number | undefined;
 }
 
+/** The limits in force for a key, and its rest. */
+export type KeyRules = Pick<KeyFacts, 'limits' | 'restsUntil'>;
+
 export interface TurnPlan {
   /** Number of runs that may be ready. */
   places: number;
@@ -59,12 +62,13 @@ export function placesForAdmits(facts: KeyFacts, now: number): number {
   return facts.limits.startsPerSecond === undefined ? planTurn({ ...facts, room: Infinity }, now).places : 0;
 }
 
-/** Returns what a key of steps takes from its main key. Under a pause it waits for the next change of limits. */
-export function stepKeyFacts(
-  { isPaused }: KeyLimits,
-  restsUntil: number | undefined,
-): Pick<KeyFacts, 'limits' | 'restsUntil'> {
-  return { limits: { isPaused }, restsUntil: isPaused ? heldUntil : restsUntil };
+/**
+ * Returns what a counter or a key of steps takes from the rules in force for its main key. Under a pause it waits for the
+ * next change of limits.
+ */
+export function inheritedRules(key: string, { limits, restsUntil }: KeyRules): KeyRules {
+  const { isPaused } = limits;
+  return { limits: isStepKey(key) ? { isPaused } : limits, restsUntil: isPaused ? heldUntil : restsUntil };
 }
 
 function planByLimits(

@@ -11,3 +11,17 @@ it.each([alone, asStep])('a job is the same if a newer library sends it again wi
   expect(sameJob(encode(job), encode({ ...job, whole_payload: true }))).toBe(true);
   expect(sameJob(encode(job), encode({ ...job, payload: Buffer.from('{"id":2}') }))).toBe(false);
 });
+
+it.each([
+  [{ limit_key: 'k' }, {}],
+  [
+    { workflow: { steps: [{ name: 's', job: { limit_key: 'k' } }] } },
+    { workflow: { steps: [{ name: 's', job: {} }] } },
+  ],
+])('a step is the same without its keys only if a worker of 0.25.0 has removed them: %#', (keyed, keyless) => {
+  const [former, present] = [{ under_key: true }, { under_key: true, key_depth: 1 }];
+  const step = alone({ ...keyed, root_run: present });
+  expect(sameJob(alone({ ...keyless, root_run: former }), step)).toBe(true);
+  expect(sameJob(step, alone({ ...keyless, root_run: former }))).toBe(true);
+  expect(sameJob(step, alone({ ...keyless, root_run: present }))).toBe(false);
+});

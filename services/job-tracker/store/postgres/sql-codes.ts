@@ -1,5 +1,6 @@
 import { endCauseCode, ignoredCode, leftCodes, outcomeCodes, stateCodes } from '../common/codes.ts';
 import { evenBurstMs } from '../group-limits.ts';
+import { maxKeyDepth } from '../key-store.ts';
 import { parkedUntil } from '../run-state-store.ts';
 import { pastPeriodsMs } from '../schedule-store.ts';
 
@@ -13,6 +14,7 @@ export const sqlCodes = {
   NO_STATE: 0,
   PARKED_UNTIL: parkedUntil,
   EVEN_BURST_MS: evenBurstMs,
+  MAX_KEY_DEPTH: maxKeyDepth,
   PAST_PERIODS_MS: pastPeriodsMs,
   CAUSE_STEP_BACKOFF: endCauseCode('END_CAUSE_STEP_BACKOFF'),
   OUTCOME_EXCEPTION: outcomeCodes.EXCEPTION,

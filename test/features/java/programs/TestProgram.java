@@ -148,6 +148,7 @@ public class TestProgram {
         yield done(job, period.from().toEpochMilli() + " " + period.until().toEpochMilli() + " " + period.date());
       }
       case "batches" -> done(job, runBatches(job, action.text.lines().toList()));
+      case "keyed" -> done(job, runKeyed(job, action));
       case "waits" -> waitForMany(job, action.count);
       default -> obeyInJava(job, action);
     };
@@ -224,6 +225,14 @@ public class TestProgram {
       results.addAll(job.runParts(name, List.of(part)).results(String.class));
     }
     return String.join("\n", results);
+  }
+
+  static String runKeyed(JobContext job, Action action) {
+    var type = JobType.of("obey", Action.class).key(action.text);
+    var parts = new ArrayList<lts.JobPart>();
+    while (parts.size() < action.count) parts.add(type.part("keyed-" + parts.size(), new Action("hold", null, null, null)));
+    job.runParts("keyed", parts);
+    return "ended";
   }
 
   static Object hold(JobContext job) throws InterruptedException {

@@ -109,7 +109,7 @@ it('the other branches of a durable run go on while max_parallel holds parts bac
   expect(gate.entered).toEqual(['a', 'b', 'c']);
 });
 
-it('a run with a key does not wait for itself, even through another group, and warns', async () => {
+it('a run with a key does not wait for itself, even through another group', async () => {
   const effects: string[] = [];
   const leaf = jobType({ type: 'leaf', node_group: 'office', limit_key: 'acme' });
   const middle = jobType({ type: 'middle', node_group: 'mail' });
@@ -125,7 +125,7 @@ it('a run with a key does not wait for itself, even through another group, and w
   await lts.client.submit({ ...job, limit_key: 'acme' });
   const run = await ended(lts);
   expect([run.state, effects.toSorted()]).toEqual(['INSTANCE_STATE_SUCCEEDED', ['far', 'near']]);
-  expect(await warningsOf(lts, run)).toEqual([expect.stringMatching(/key acme.*max_parallel/)]);
+  expect(await warningsOf(lts, run)).toEqual([]);
 });
 
 it('parts queue behind the jobs of their group', async () => {

@@ -124,6 +124,14 @@ const actions: Record<string, (context: RunnerContext, action: Action) => unknow
     }
     return results.join('\n');
   },
+  keyed: async ({ runParts }, { text, count }) => {
+    const held = { as_job: true, type: 'obey', payload: '{"do":"hold"}', limit_key: text } as const;
+    await runParts(
+      'keyed',
+      Array.from({ length: count }, (_, at) => ({ name: `keyed-${at}`, ...held })),
+    );
+    return 'ended';
+  },
   parts: async ({ addParts, runParts }, { parts, wait }) => {
     const named = Object.entries(parts).map(([name, part]) => ({ name, type: 'obey', payload: JSON.stringify(part) }));
     if (!wait) return addParts(named).then(() => 'added');

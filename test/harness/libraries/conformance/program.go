@@ -113,6 +113,15 @@ func runBatches(ctx context.Context, job *lts.Job[action]) (string, error) {
 	return strings.Join(lines, "\n"), nil
 }
 
+func runKeyed(ctx context.Context, job *lts.Job[action]) (string, error) {
+	parts := make([]lts.Part, job.Payload.Count)
+	for at := range parts {
+		parts[at] = lts.Define[action](options.Group, "obey").Part(fmt.Sprint("keyed-", at), action{Do: "hold"}, lts.LimitKey(job.Payload.Text))
+	}
+	_, err := job.RunParts(ctx, "keyed", parts, lts.PartsOptions{})
+	return "ended", err
+}
+
 func obey(ctx context.Context, job *lts.Job[action]) (string, error) {
 	switch text := job.Payload.Text; job.Payload.Do {
 	case "return":
@@ -164,6 +173,8 @@ func obey(ctx context.Context, job *lts.Job[action]) (string, error) {
 			write(fmt.Sprintf("%d %s", number, text))
 		}
 		job.Progress(0.5, "")
+	case "keyed":
+		return runKeyed(ctx, job)
 	case "batches":
 		return runBatches(ctx, job)
 	case "waits":

@@ -87,6 +87,12 @@ def batches(task: Task, action: Any) -> str:
     return "\n".join(part.result for batch in ended for part in batch.results())
 
 
+def keyed(task: Task, action: Any) -> str:
+    held = {"as_job": True, "type": "obey", "payload_json": {"do": "hold"}, "limit_key": action["text"]}
+    task.run_parts("keyed", [{"name": f"keyed-{at}", **held} for at in range(action["count"])])
+    return "ended"
+
+
 def period(task: Task, action: Any) -> str:
     assert task.period
     start, until, date = task.period
@@ -135,6 +141,7 @@ actions: dict[str, Callable[[Task, Any], object]] = {
     "cut": lambda task, action: CUT_TEXT,
     "signals": lambda task, action: ",".join(task.signals[name] for name in action["text"].split("\n")),
     "batches": batches,
+    "keyed": keyed,
     "waits": waits,
 }
 

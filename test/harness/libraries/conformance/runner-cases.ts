@@ -166,6 +166,20 @@ export const runnerCases: readonly Case[] = [
     },
   },
   {
+    name: 'parts keep their key and its limit under a run with that key',
+    needs: ['batches', 'slots'],
+    setup: { slots: 4 },
+    play: async (stage) => {
+      await stage.client.limits.setGroup({ node_group: stage.group, key_max_running: 1 });
+      await stage.submit('document', { do: 'keyed', text: 'acme', count: 2 }, { limit_key: 'acme' });
+      await stage.ticks('keyed-0', 5);
+      expect(stage.count('start', 'keyed-1')).toBe(0);
+      for (const part of ['keyed-0', 'keyed-1']) stage.release(part);
+      expect([await stage.ended('document'), stage.count('done', 'keyed-1')]).toEqual(['SUCCEEDED: ended', 1]);
+      expect(await stage.client.logs(await stage.get('document'))).toEqual([]);
+    },
+  },
+  {
     name: 'a run gets the bounds of its period',
     needs: ['periods'],
     play: runPeriod,

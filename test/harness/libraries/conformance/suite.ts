@@ -54,6 +54,8 @@
  *     signals  [names] returns the values of the signals that the lines of `text` name, joined by commas
  *     batches  [batches] runs a batch for each line of `text`, with that name and one part `member-NUMBER`, from 0, that returns
  *              the name. It returns the results of all batches, one a line
+ *     keyed    [batches] runs one batch of `count` parts `keyed-NUMBER`, from 0, that are jobs with the limit key `text` and `hold`.
+ *              It returns "ended"
  *     waits    [waits] submits `count` jobs of type `obey` to GROUP-idle with the worker's own client. They have the task ids
  *              TASK_ID-NUMBER, from 0, and return their NUMBER. It begins to wait for all at once, and goes on as `hold`, but
  *              before each tick submits a job of type `echo` to GROUP-idle, and appends the microseconds of that call as a

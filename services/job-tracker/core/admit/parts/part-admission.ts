@@ -16,6 +16,7 @@ import { batchIndexOf } from './batch-index.ts';
 import { answerByName, inheritOrigin } from './batch-parts.ts';
 import { earlySignal } from '../early-signals.ts';
 import { PaddedParts } from './padded-parts.ts';
+import { withKeyDepth } from './part-key.ts';
 import { PolledParts } from './polled-parts.ts';
 import { type KnownResults, type KnownResultStore, noFindings } from '../../history/known-result.ts';
 import { takeOver } from '../../history/take-over.ts';
@@ -68,7 +69,8 @@ export class PartAdmission {
   /** Admits a part that an attempt adds. */
   admit(submission: CheckedSubmission, reply: Reply): void {
     const completed = this.#polledParts.complete(submission.job, submission.bytes);
-    if (completed === undefined) return this.#chooseId(submission, reply);
+    const adder = this.#deps.groups.executions.get(submission.job.parent?.instance_id ?? '');
+    if (completed === undefined) return this.#chooseId(withKeyDepth(submission, adder?.policy.limitKey), reply);
     completed
       .then((bytes) => this.#chooseId(this.#checks.check(readSubmission(bytes, submission.fromFailStore)), reply))
       .catch((error: unknown) => reply(refusal(submission.id, toLtsError(error))));

@@ -11,7 +11,7 @@ import { partKey } from '../../../store/task-key.ts';
 import { batchOf, isJobPart } from '../../../../../shared/workflow/batches.ts';
 import { hashedPartIdOf, partIdOf } from '../../../../../shared/workflow/part-id.ts';
 import { toAdmit } from '../to-admit.ts';
-import { stepKeyOf } from '../../../store/key-store.ts';
+import { keyBelow } from './part-key.ts';
 import { forEachOfRun } from '../../../../../shared/workflow/step-items.ts';
 
 /** Priorities have 32 bits. */
@@ -100,13 +100,11 @@ export function isInBatchOfPart(adder: Adder, { parent }: Job__Output): boolean 
   return isJobPart(adder.policy) && batchOf(parent) !== undefined;
 }
 
-/** A step runs under the key of a run around it, if there is one, so no run holds one key while it waits for another. */
 function keyOfStep(adder: Adder, job: Job__Output, own: RunPolicy): string | undefined {
   // Waits, and the parts that record holds and decisions, do no work.
   const isRecord = job.trigger_time > 0 && !isJobPart(job.parent);
   if (job.wait || isRecord || !ownsParts(adder)) return undefined;
-  if (adder.policy.limitKey !== undefined) return stepKeyOf(adder.policy.limitKey);
-  return job.root_run?.under_key ? undefined : own.limitKey;
+  return keyBelow(adder.policy.limitKey, own.limitKey);
 }
 
 /**

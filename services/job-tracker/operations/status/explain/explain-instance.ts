@@ -145,7 +145,7 @@ export async function explainInstance(
   const [keyRow, main] = key ? await store.status.findKeys(nodeGroup, [key, mainKeyOf(key)], maxCountedJobs) : [];
   const causes = explain({
     instance,
-    byKey: keyRow && explainKey(nodeGroup, keyRow, group?.keyLimits ?? {}, clock.now(), main),
+    byKey: keyRow && main && explainKey(nodeGroup, keyRow, group?.keyLimits ?? {}, clock.now(), main),
     placement: ruleFor({
       placement: instance.job && placementOf(readGivenFields(instance.job)),
       marks: instance.marks,

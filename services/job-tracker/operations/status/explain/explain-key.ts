@@ -1,35 +1,38 @@
 import type { WaitCause } from '../../../../../shared/grpc/generated/lts/v1/WaitCause.ts';
 import { counted } from '../../../../../shared/text/counted.ts';
 import { roughDuration } from '../../../../../shared/time/duration.ts';
-import { type KeyLimits, type KeyRow, keyTextOf, limitsInForce, maxReadyPerKey } from '../../../store/key-store.ts';
+import {
+  depthOfCounter,
+  isStepKey,
+  type KeyLimits,
+  type KeyRow,
+  keyTextOf,
+  limitsInForce,
+  maxReadyPerKey,
+} from '../../../store/key-store.ts';
 import { shellWord } from '../../../../../shared/text/shell-word.ts';
 
-/** Explains why a key holds a due run. `ofAll` are the limits for all keys of the group, `main` is for a key of steps. */
-export function explainKey(
-  nodeGroup: string,
-  row: KeyRow,
-  ofAll: KeyLimits,
-  now: number,
-  main: KeyRow = row,
-): WaitCause {
+/** Explains why a key holds a due run. `ofAll` are the limits for all keys of the group, and `main` is the row of its main key. */
+export function explainKey(nodeGroup: string, row: KeyRow, ofAll: KeyLimits, now: number, main: KeyRow): WaitCause {
   const { running, ready, retrying, holder, waitingHolder, wakeAt } = row;
-  const limits = main.key === row.key ? limitsInForce(row.ownLimits, ofAll) : {};
+  const limits = isStepKey(row.key) ? {} : limitsInForce(main.ownLimits, ofAll);
   const { inOrder, maxRunning = Infinity, startsPerSecond } = limits;
   const {
     ownLimits: { isPaused },
     restsUntil = 0,
   } = main;
-  const key = `key ${keyTextOf(row.key)}`;
+  const [wholeKey, depth] = [`key ${keyTextOf(row.key)}`, depthOfCounter(row.key)];
+  const key = depth === 0 ? wholeKey : `${wholeKey} at depth ${depth}`;
   const names = `${nodeGroup} ${shellWord(keyTextOf(row.key))}`;
   if (isPaused)
     return {
       reason: 'WAIT_REASON_KEY_PAUSED',
-      message: `${key} is paused; "lts key resume ${names}" lets it start jobs again`,
+      message: `${wholeKey} is paused; "lts key resume ${names}" lets it start jobs again`,
     };
   if (restsUntil > now)
     return {
       reason: 'WAIT_REASON_KEY_RATE',
-      message: `a runner has asked ${key} to rest for another ${roughDuration(restsUntil - now)}; "lts key resume ${names}" ends that`,
+      message: `a runner has asked ${wholeKey} to rest for another ${roughDuration(restsUntil - now)}; "lts key resume ${names}" ends that`,
       until: restsUntil,
     };
   const hold = explainHold(row, limits, key);

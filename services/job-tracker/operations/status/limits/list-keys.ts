@@ -5,16 +5,10 @@ import { groupCheck, limitKeyCheck } from '../../../../../shared/job/job-names.t
 import { maxCountedKeyRuns } from '../../../../../shared/job/limit-fields.ts';
 import type { Ownership } from '../../../core/ownership/ownership.ts';
 import type { OwnedGroups } from '../../../core/queue/owned-groups.ts';
-import {
-  type KeyLimits,
-  type KeyRow,
-  keyTextOf,
-  limitsInForce,
-  mainKeyOf,
-  storedKeyOf,
-} from '../../../store/key-store.ts';
+import { type KeyLimits, keyTextOf, limitsInForce, mainKeyOf, storedKeyOf } from '../../../store/key-store.ts';
 import type { WithStatus } from '../../../store/status-store.ts';
 import { toKeyLimits } from '../../../core/reads/limit-views.ts';
+import { findKeyTotals, type KeyTotal } from './key-totals.ts';
 
 export interface KeyListDeps {
   store: WithStatus<'listKeys' | 'findKeys'>;
@@ -45,7 +39,7 @@ export async function listKeys(deps: KeyListDeps, request: ListKeysRequest__Outp
           ];
   const names = new Set(sources.flatMap((source) => source.slice(0, maxListedKeys).map(mainKeyOf)));
   const more = sources.some((source) => source.length > maxListedKeys);
-  const rows = await status.findKeys(nodeGroup, [...names], maxCountedKeyRuns);
+  const rows = await findKeyTotals(deps.store, nodeGroup, [...names], maxCountedKeyRuns);
   if (!isPaged) rows.sort((a, b) => b.held - a.held || b.running - a.running || (a.key < b.key ? -1 : 1));
   const ofAll = deps.groups.groups.get(nodeGroup)?.keyLimits ?? {};
   const keys = only !== '' && rows.length === 0 ? [{ limit_key: only }] : rows.map((row) => toKey(row, ofAll));
@@ -59,7 +53,7 @@ function runningKeys({ executions, groups }: OwnedGroups, nodeGroup: string): st
   return [...new Set(runs.flatMap(({ policy }) => policy.limitKey ?? []))];
 }
 
-function toKey({ key, running, ready, held, ownLimits }: KeyRow, ofAll: KeyLimits): Key {
+function toKey({ key, running, ready, held, ownLimits }: KeyTotal, ofAll: KeyLimits): Key {
   return {
     limit_key: keyTextOf(key),
     running,

@@ -3,23 +3,25 @@ import {
   afterStart,
   chooseMoves,
   heldToRead,
+  inheritedRules,
   type KeyFacts,
+  type KeyRules,
   limitsRunning,
   needsTurnAfterStart,
   planTurn,
   rankInKey,
-  stepKeyFacts,
 } from '../../common/key-turn.ts';
 import {
   allKeys,
+  familyOf,
   heldByKeyUntil,
   type HeldRun,
+  isStepKey,
   type KeyLimits,
   type LimitKey,
   limitsInForce,
   mainKeyOf,
   type Rest,
-  stepKeyOf,
 } from '../../key-store.ts';
 import type { NewlyReady } from '../../queue-rows.ts';
 import type { Promote, PromoteOutcome, Start } from '../../transitions.ts';
@@ -30,15 +32,11 @@ import { countsOf, leaveQueue } from './queued.ts';
 import { factsOf, freshFactsOf, flagsOf, newlyReady, noteKey, putInQueue, type WriterState } from './writer-state.ts';
 
 /** Returns the limits in force for a key with this row, and its rest. */
-export function rulesOfKey(
-  w: WriterState,
-  groupId: number,
-  key: string,
-  own: StoredKey | undefined,
-): Pick<KeyFacts, 'limits' | 'restsUntil'> {
-  if (mainKeyOf(key) === key) return { limits: limitsOfKey(w, groupId, own), restsUntil: own?.restsUntil ?? undefined };
-  const main = w.keys.stored.get(groupId, mainKeyOf(key));
-  return stepKeyFacts(keyLimitsOf(main), main?.restsUntil ?? undefined);
+export function rulesOfKey(w: WriterState, groupId: number, key: string, own: StoredKey | undefined): KeyRules {
+  const mainKey = mainKeyOf(key);
+  const main = mainKey === key ? own : w.keys.stored.get(groupId, mainKey);
+  const rules = { limits: limitsOfKey(w, groupId, main), restsUntil: main?.restsUntil ?? undefined };
+  return mainKey === key ? rules : inheritedRules(key, rules);
 }
 
 function limitsOfKey(w: WriterState, groupId: number, own: StoredKey | undefined): KeyLimits {
@@ -100,14 +98,14 @@ export function limitKey(
     w.keys.forget.run(groupId, key);
     w.keys.wakeWaiting.run(groupId);
     w.keys.wakeActive.run({ groupId, partition });
-  } else for (const each of [key, stepKeyOf(key)]) noteKey(w, { partition, groupId, limitKey: each });
+  } else for (const each of familyOf(key)) noteKey(w, { partition, groupId, limitKey: each });
   return { kind: 'limitKey' };
 }
 
 export function rest(w: WriterState, { nodeGroup, partition, key, until }: Rest): { kind: 'rest' } {
   const groupId = w.names.group(nodeGroup, partition);
   w.keys.rest.run(groupId, key, partition, until);
-  for (const each of [key, stepKeyOf(key)]) noteKey(w, { partition, groupId, limitKey: each });
+  for (const each of familyOf(key)) noteKey(w, { partition, groupId, limitKey: each });
   return { kind: 'rest' };
 }
 
@@ -124,7 +122,7 @@ export function giveTurns(w: WriterState, t: Promote, outcome: PromoteOutcome): 
 
 /** A key without queued runs and without a row has nothing to move or to plan. A key of steps follows its main key's row. */
 function needsTurn(w: WriterState, { groupId, key }: NotedKey): boolean {
-  return mainKeyOf(key) !== key || w.keys.isActive.get(groupId, key, groupId, key) === 1;
+  return isStepKey(key) || w.keys.isActive.get(groupId, key, groupId, key) === 1;
 }
 
 function giveTurn(w: WriterState, t: Promote, noted: NotedKey, outcome: PromoteOutcome): void {

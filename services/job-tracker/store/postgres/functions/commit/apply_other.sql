@@ -49,7 +49,7 @@ BEGIN
     WHEN 'rest' THEN
       INSERT INTO lts.limit_key AS k (group_id, name, part, rests_until) VALUES (p_group, v_args ->> 'key', t.part, (v_args ->> 'until')::bigint)
       ON CONFLICT (group_id, name) DO UPDATE SET rests_until = greatest(k.rests_until, excluded.rests_until);
-      PERFORM own.note_keys(ARRAY[own.key_note(t.part, p_group, v_args ->> 'key'), own.key_note(t.part, p_group, '~' || (v_args ->> 'key'))]);
+      PERFORM own.note_family(t.part, p_group, v_args ->> 'key');
     WHEN 'freeKey' THEN
       PERFORM own.free_key(t.part, p_group, p_key => v_args ->> 'key', p_id => v_id, p_if_outlives_parts => v_args ? 'ifOutlivesParts');
     WHEN 'hurry' THEN

@@ -7,7 +7,7 @@ BEGIN
   ON CONFLICT (group_id, name) DO UPDATE SET max_running = excluded.max_running, starts_per_second = excluded.starts_per_second,
     in_order = excluded.in_order, paused = excluded.paused;
   IF p_key <> '' THEN
-    PERFORM own.note_keys(ARRAY[own.key_note(p_part, p_group, p_key), own.key_note(p_part, p_group, '~' || p_key)]);
+    PERFORM own.note_family(p_part, p_group, p_key);
     RETURN;
   END IF;
   DELETE FROM lts.limit_key WHERE group_id = p_group AND name = '' AND num_nonnulls(max_running, starts_per_second, in_order, paused) = 0;

@@ -13,7 +13,6 @@ final class PartEncoder {
   private final Client client;
   private final Task task;
   private final Consumer<String> warn;
-  private boolean hasWarnedOfKey;
   private boolean hasWarnedOfLoss;
 
   PartEncoder(Client client, Task task, Consumer<String> warn) {
@@ -33,7 +32,6 @@ final class PartEncoder {
     var run = task.getJob();
     var job = part.job.inner(client.codec).toBuilder();
     warnOfWorkerLoss(job);
-    dropKeyUnderKey(job);
     var stored = isElsewhere(part) ? proxyOf(job) : job;
     stored.setTaskId(part.name()).setNodeGroup(run.getNodeGroup());
     stored.setTraceParent(run.getTraceParent()).setTraceState(run.getTraceState());
@@ -50,17 +48,6 @@ final class PartEncoder {
     var proxy = Job.newBuilder().setType("lts.workflow");
     proxy.getWorkflowBuilder().addStepsBuilder().setName(PROXY_STEP).setJob(job);
     return proxy;
-  }
-
-  /** A run that holds one key while it waits for another could wait for ever. */
-  private void dropKeyUnderKey(Job.Builder job) {
-    var isUnderKey = !task.getJob().getLimitKey().isEmpty() || task.getJob().getRootRun().getUnderKey();
-    if (!isUnderKey || job.getLimitKey().isEmpty()) return;
-    if (!hasWarnedOfKey)
-      warn.accept("the limits of the key " + job.getLimitKey() + " do not apply to these parts, because their parent run has a key;"
-          + " limit them with maxParallel of runParts");
-    hasWarnedOfKey = true;
-    job.clearLimitKey();
   }
 
   private void warnOfWorkerLoss(Job.Builder job) {
