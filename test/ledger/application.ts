@@ -22,14 +22,18 @@ export interface Work {
   any?: boolean;
   optional?: boolean;
   elsewhere?: boolean;
+  /** Its key. Both allow one run at a time, at each depth and in each group. */
+  ordered?: boolean;
+  limited?: boolean;
+  /** The key of its parts. */
+  orderedParts?: boolean;
+  limitedParts?: boolean;
 }
 
 export interface RootJob extends Work {
   /** Minute of the submit. */
   at: number;
   scheduled?: boolean;
-  ordered?: boolean;
-  limited?: boolean;
   urgent?: boolean;
 }
 
@@ -69,6 +73,7 @@ export function applicationOf(seed: number): Application {
   // A failure cancels the parts that have not begun yet, which depends on the timing unless a retry follows.
   for (const work of hasOperators ? [] : jobs.flatMap(treeOf))
     work.lines &&= work.lines.filter((line, i, lines) => line !== 'broken' || !lines.slice(0, i).some(addsParts));
+  addInnerKeys(new Random(~seed), jobs, hasOperators);
   const plan = <Kind extends string>(kind: Kind): Planned<Kind> => ({
     kind,
     at: kind.startsWith('retry') ? random.whole(6, 16) : random.whole(1, 6),
@@ -88,6 +93,29 @@ export function applicationOf(seed: number): Application {
     actions: hasOperators ? [...some(random, 1, 4, () => random.pick(actions)), 'retryFilter' as const].map(plan) : [],
   };
 }
+
+/**
+ * Gives keys to steps and parts. Which of two parallel runs gets a key first depends on the timing, and so would the effects
+ * of an operator's action. With operators, only the parts of a job get a key: that of their job, which runs alone in it.
+ */
+function addInnerKeys(random: Random, jobs: RootJob[], hasOperators: boolean): void {
+  for (const root of jobs)
+    for (const work of hasOperators ? [root] : treeOf(root)) {
+      if (work !== root && !isWait(work)) Object.assign(work, random.pick([{}, { ordered: true }, { limited: true }]));
+      const key = hasOperators ? keyOf(root) : random.pick(['', 'ordered', 'limited'] as const);
+      if (key && work.lines?.some(addsParts)) work[`${key}Parts`] = true;
+    }
+}
+
+type Key = 'ordered' | 'limited' | undefined;
+
+export const keyOf = ({ ordered, limited }: Work): Key => (ordered ? 'ordered' : limited ? 'limited' : undefined);
+
+export const partKeyOf = ({ orderedParts, limitedParts }: Work): Key =>
+  orderedParts ? 'ordered' : limitedParts ? 'limited' : undefined;
+
+/** Returns the group of the parts with a key that a line adds. */
+export const groupOfKeyedParts = (line: number): string => (line % 2 === 0 ? 'a' : 'b');
 
 const some = <T>(random: Random, least: number, max: number, make: (index: number) => T): T[] =>
   Array.from({ length: random.whole(least, max) }, (_, i) => make(i));

@@ -17,7 +17,7 @@ import {
 } from '../../services/task-tracker/index.ts';
 import type { Job } from '../../shared/grpc/generated/lts/v1/Job.ts';
 import type { Step } from '../../shared/grpc/generated/lts/v1/Step.ts';
-import { addsParts, type Line, type RootJob, type Work } from './application.ts';
+import { addsParts, groupOfKeyedParts, keyOf, type Line, partKeyOf, type RootJob, type Work } from './application.ts';
 import type { Ledger } from './ledger.ts';
 import { type Host, minuteMs } from '../harness/played/stage.ts';
 
@@ -37,12 +37,16 @@ export function rootJobOf(root: RootJob): JobInput {
     ...jobOf(root),
     ...{ task_id: root.name, node_group: 'a', need_feedback: true, submit_node_group: 'app' },
     ...(root.scheduled && { cron_expression: root.limited ? '@yearly; 0 0 1 1,7 *' : '@yearly' }),
-    ...((root.ordered || root.limited) && { limit_key: root.ordered ? 'ordered' : 'limited' }),
     ...(root.urgent && { priority: 1 }),
   } as JobInput;
 }
 
 function jobOf(work: Work): Job {
+  const key = keyOf(work);
+  return { ...keylessJobOf(work), ...(key && { limit_key: key }) };
+}
+
+function keylessJobOf(work: Work): Job {
   const { kind, name, steps = [] } = work;
   if (kind === 'pause') return { wait: { timeout: 2 * minuteMs } };
   if (kind === 'signal') return { wait: { signal: name } };
@@ -166,18 +170,22 @@ async function runSteps(context: DurableContext, ledger: Ledger, host: Host): Pr
 
 /**
  * A third of the works use `addParts`, and a third parts that are jobs, one at a time and in both groups. That follows from
- * another choice, so that each seed keeps its application.
+ * another choice, so that each seed keeps its application. Parts with a key are jobs of one group, which only the key limits.
  */
 async function giveParts(context: DurableContext | RunnerContext, i: number, parts: NamedPart[]): Promise<void> {
-  const { onAbort } = JSON.parse(context.job.extParams['work'] ?? '') as Work;
-  if (onAbort === 'ignore') {
+  const work = JSON.parse(context.job.extParams['work'] ?? '') as Work;
+  const [key, { onAbort }] = [partKeyOf(work), work];
+  if (!key && onAbort === 'ignore') {
     await context.addParts(parts);
     return;
   }
-  const jobs = parts.map((part, n): JobPart => ({ ...part, as_job: true, node_group: n === 0 ? 'a' : 'b' }));
-  const { failed } = await (onAbort === 'throw'
+  const jobs = parts.map((part, n): JobPart => ({
+    ...{ ...part, as_job: true },
+    ...(key ? { limit_key: key, node_group: groupOfKeyedParts(i) } : { node_group: n === 0 ? 'a' : 'b' }),
+  }));
+  const { failed } = await (!key && onAbort === 'throw'
     ? context.runParts(`line ${i}`, jobs, { max_parallel: 1 })
-    : context.runParts(`line ${i}`, parts));
+    : context.runParts(`line ${i}`, key ? jobs : parts));
   if (failed > 0) throw new DoNotRetry('broken parts');
 }
 

@@ -2,6 +2,7 @@
 import { type Application, isWait, type RootJob, treeOf, type Work } from './application.ts';
 import { messageViolations } from './digests.ts';
 import { dependenciesOf, effectsOf } from './jobs.ts';
+import { keyViolations } from './key-limits.ts';
 import type { Entry } from './ledger.ts';
 
 const subjectsOf = (entries: readonly Entry[], wanted: Entry['kind']): string[] =>
@@ -35,7 +36,7 @@ export function* violations(application: Application, entries: readonly Entry[])
     yield* repeats(root, entries);
     yield* unapproved(root, entries);
   }
-  yield* overlaps(application, entries);
+  yield* keyViolations(application, entries);
   yield* messageViolations(application.messages ?? [], entries);
   for (const task of subjectsOf(entries, 'live')) yield `never ends: ${task}`;
   for (const task of subjectsOf(entries, 'noted'))
@@ -101,21 +102,5 @@ function* unapproved(root: RootJob, entries: readonly Entry[]): Generator<string
     const isFirst = (each: Work): boolean => dependenciesOf(each, root).length === 0;
     if (at >= 0 && !step.handles && !step.any && before.filter(isFirst).some(isMissing))
       yield `not approved: ${step.name}`;
-  }
-}
-
-/** Both keys allow one job at a time. */
-function* overlaps(application: Application, entries: readonly Entry[]): Generator<string> {
-  const running = new Set<string>();
-  for (const { kind, subject } of entries) {
-    if (kind === 'done' || kind === 'killed') running.delete(subject);
-    if (kind !== 'began') continue;
-    const own = rootOf(application, subject);
-    for (const effect of running) {
-      const other = rootOf(application, effect);
-      if (other !== own && ((other?.ordered && own?.ordered) || (other?.limited && own?.limited)))
-        yield `key limit: ${subject} beside ${effect}`;
-    }
-    running.add(subject);
   }
 }

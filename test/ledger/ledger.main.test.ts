@@ -106,6 +106,22 @@ it('notices a missing and a repeated effect', async () => {
   ]);
 });
 
+it('keyed parts under keyed runs keep their limit, and the judge notices if they do not', async () => {
+  const run = { kind: 'runner', lines: ['parts', 'parts'], limitedParts: true, at: 0 } satisfies Partial<RootJob>;
+  const jobs: RootJob[] = [
+    { ...run, name: 'j0', limited: true },
+    { ...run, name: 'j1', ordered: true },
+  ];
+  const application: Application = { jobs, events: [{ kind: 'kill', at: 1, job: 'j0', worker: 3 }], actions: [] };
+  expect(await check(application)).toEqual([]);
+  const overlap = ['j0/0/1/0', 'j1/0/0/0', 'j0/0/1/1'].map(
+    (subject) => ({ kind: 'began', subject, detail: '' }) as const,
+  );
+  expect([...violations(application, overlap)]).toEqual([
+    'key limit: j0/0/1/1 beside j0/0/1/0 in key limited of group b at depth 1',
+  ]);
+});
+
 it('shrinks a failure to what causes it', async () => {
   const judge = async (each: Application): Promise<string[]> =>
     JSON.stringify(each).includes('"effect"') ? ['rule: broken'] : [];

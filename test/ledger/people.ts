@@ -44,8 +44,10 @@ export class People {
   async apply(): Promise<void> {
     const jobs = this.#application.jobs.filter(({ scheduled }) => scheduled).map(rootJobOf);
     const handler = { node_group: 'a', type: '*', handler_type: 'alarm' };
-    await this.#client.limits.setKey({ node_group: 'a', limit_key: 'ordered', in_order: true });
-    await this.#client.limits.setKey({ node_group: 'a', limit_key: 'limited', max_running: 1 });
+    for (const node_group of ['a', 'b']) {
+      await this.#client.limits.setKey({ node_group, limit_key: 'ordered', in_order: true });
+      await this.#client.limits.setKey({ node_group, limit_key: 'limited', max_running: 1 });
+    }
     await this.#client.apply({ owner: 'app', revision: 1, jobs, failure_handlers: [handler] });
   }
 
