@@ -38,7 +38,9 @@ async function openSite(): Promise<Site> {
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   const start = (release: Release, service: string, ...options: string[]): ServiceProcess => {
     const started = release.start(service, '--data-dir', mkdtempSync(join(folder, service)), ...options);
-    onTestFinished(async () => void (await started.stop()));
+    onTestFinished(async () => {
+      await started.stop();
+    });
     return started;
   };
   const runners = join(folder, 'runners.mjs');

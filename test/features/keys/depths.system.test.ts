@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { JobInput } from '../../../services/job-client/index.ts';
 import type { JobPart, Runner } from '../../../services/task-tracker/index.ts';
-import { minuteMs, Stage } from '../../harness/played/stage.ts';
+import { type Host, minuteMs, Stage } from '../../harness/played/stage.ts';
 import { type Postgres, startPostgres } from '../../kit/postgres.ts';
 
 /** A job as its runner reads it. With `parts` it waits for them, and otherwise it works for a minute. */
@@ -41,7 +41,7 @@ class Shop {
     const shop = new Shop(stage);
     for (const group of ['home', 'away'].map((name) => shop.group(name))) {
       await stage.during(stage.client.limits.setGroup({ node_group: group, ...limits }));
-      await stage.startWorker(group, ({ spend }) => ({ runners: shop.#runner(spend) }));
+      await stage.startWorker(group, (host) => ({ runners: shop.#runner(host) }));
     }
     return shop;
   }
@@ -83,20 +83,21 @@ class Shop {
     return causes.map(({ message }) => message).join();
   }
 
-  #runner(spend: (ms: number) => Promise<boolean>): Runner {
+  #runner(host: Host): Runner {
     return async ({ job, runParts, restKey }) => {
       const plan = job.json<Plan>();
       if (plan.parts) {
         const parts = plan.parts.map((part): JobPart => ({ name: part.name, as_job: true, ...this.job(part) }));
-        return void (await runParts('all', parts));
+        await runParts('all', parts);
+        return;
       }
       if (plan.isBroken && !this.isRepaired) throw new Error('broken');
       if (plan.rests) await restKey('10m');
       this.began.push(plan.name);
       const atOnce = [...this.#working.add(plan)].filter(({ key }) => key === plan.key).length;
       this.maxAtOnce[plan.key ?? ''] = Math.max(this.maxAtOnce[plan.key ?? ''] ?? 0, atOnce);
-      await spend(minuteMs);
-      return void this.#working.delete(plan);
+      await host.spend(minuteMs);
+      this.#working.delete(plan);
     };
   }
 }
