@@ -14,7 +14,7 @@ const [old, current] = [new Release(buildRelease('3089d245')), new Release()];
 /** `chain` adds a part with the key k in the next group of its payload. `gate` runs until its file is deleted. */
 const runnersText = `import { existsSync, writeFileSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
-export default {
+const runners = {
   chain: async ({ job, runParts }) => {
     const [node_group, ...rest] = job.json();
     if (!node_group) return 'end';
@@ -25,7 +25,7 @@ export default {
     writeFileSync(job.text(), '');
     while (existsSync(job.text())) await setTimeout(20);
   },
-};`;
+}; export default runners;`;
 
 interface Site {
   client: JobClient;
