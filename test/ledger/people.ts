@@ -107,7 +107,11 @@ export class People {
         for (const node_group of ['b', 'a']) await this.#retry({ node_group, states: ['INSTANCE_STATE_FAILED'] });
         await client.limits.setKey({ ...key, paused: false });
       },
-      cancel: () => client.cancel(run).then(() => ledger.write('stopped', root.name)),
+      cancel: async () => {
+        if (root.scheduled) await isAccepted(client.schedules.delete(run));
+        await client.cancel(run);
+        ledger.write('stopped', root.name);
+      },
       replace: () => submit(true),
       duplicate: () => submit(false),
       suspend: () => client.schedules.suspend(run).then(() => this.#suspended.add(root.name)),
