@@ -64,7 +64,7 @@ func NewTestJob[T any](payload T) *Job[T] {
 func newAttempt(task *ltspb.Task, log *slog.Logger, store func(int64, string) error) *Attempt {
 	return &Attempt{
 		RunID: task.InstanceId, Number: int(task.Attempt), FencingToken: task.FencingToken,
-		RetriesUsed: int(task.RetryTimes), RetriesLeft: int(max(task.Job.MaxRetryTimes-task.RetryTimes, 0)),
+		RetriesUsed: int(task.RetryTimes), RetriesLeft: int(max(task.Job.GetMaxRetryTimes()-task.RetryTimes, 0)),
 		ScheduledTime: time.UnixMilli(task.ScheduledTime), Shard: cmp.Or(task.Job.Shard, &ltspb.Shard{Count: 1}),
 		Signals: task.RunState.GetSignals(), Fields: task.Job, Logger: log,
 		store: store, checkpoint: task.RunState.GetCheckpoint(),

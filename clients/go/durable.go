@@ -359,9 +359,9 @@ func (r *durableRun) end(ctx context.Context, err error) error {
 	}
 }
 
-// stepSettings returns the fields that the options set. MaxRetryTimes is -1 if none sets it.
+// stepSettings returns the fields that the options set.
 func stepSettings(options []Option) (*ltspb.Job, error) {
-	job := &ltspb.Job{MaxRetryTimes: -1}
+	job := &ltspb.Job{}
 	for _, option := range options {
 		option(job)
 	}
@@ -378,7 +378,7 @@ func stepSettings(options []Option) (*ltspb.Job, error) {
 // tryStep calls the work once, and returns its report.
 func tryStep(ctx context.Context, scope durableScope, work stepWork, key string, settings *ltspb.Job) *ltspb.StepItem {
 	ctx = context.WithValue(ctx, scopeKey{}, scope)
-	timeout := time.Duration(settings.ExecutionTimeout) * time.Millisecond
+	timeout := time.Duration(settings.GetExecutionTimeout()) * time.Millisecond
 	if timeout > 0 {
 		var release context.CancelFunc
 		ctx, release = context.WithTimeoutCause(ctx, timeout, errStepTimeout)
@@ -396,10 +396,7 @@ func tryStep(ctx context.Context, scope durableScope, work stepWork, key string,
 	if err == nil {
 		return resultItem(value)
 	}
-	failure := &ltspb.StepFailure{RetryPolicy: settings.RetryPolicy}
-	if settings.MaxRetryTimes != -1 {
-		failure.MaxRetryTimes = &settings.MaxRetryTimes
-	}
+	failure := &ltspb.StepFailure{RetryPolicy: settings.RetryPolicy, MaxRetryTimes: settings.MaxRetryTimes}
 	if context.Cause(ctx) == errStepTimeout {
 		return failureItem(fmt.Errorf("timed out after %v, the Timeout of the step: %w", timeout, err), "STEP_TIMEOUT", failure)
 	}

@@ -33,7 +33,7 @@ type heldAttempt struct {
 
 func (s *session) begin(task *ltspb.Task, leasedAt time.Time) {
 	name := cmp.Or(task.Job.Type, "default")
-	h := &heldAttempt{task: task, renewedAt: leasedAt, timeout: time.Duration(task.Job.ExecutionTimeout) * time.Millisecond}
+	h := &heldAttempt{task: task, renewedAt: leasedAt, timeout: time.Duration(task.Job.GetExecutionTimeout()) * time.Millisecond}
 	h.log = s.log.With("run", task.InstanceId, "attempt", task.Attempt, "type", name)
 	var lease context.Context
 	lease, h.dropLease = context.WithCancelCause(withTrace(s.ctx, task.Job))

@@ -38,8 +38,8 @@ func checkJob(job *ltspb.Job) error {
 		require(isShortText(job.Type), "type", job.Type, "a text of at most 128 characters without NUL"),
 		require(keyForm.MatchString(job.LimitKey), "limit_key", job.LimitKey, "a text of 1 to 128 characters without NUL"),
 		require(len(job.GetRequestId()) <= 256, "request_id", job.GetRequestId(), "a text of at most 256 bytes of UTF-8"),
-		require(job.MaxRetryTimes >= 0 && job.MaxRetryTimes <= 1_000, "max_retry_times", job.MaxRetryTimes, "0 to 1000"),
-		require(isDuration(job.ExecutionTimeout), "execution_timeout", job.ExecutionTimeout, durationRule),
+		require(job.GetMaxRetryTimes() >= 0 && job.GetMaxRetryTimes() <= 1_000, "max_retry_times", job.GetMaxRetryTimes(), "0 to 1000"),
+		require(isDuration(job.GetExecutionTimeout()), "execution_timeout", job.GetExecutionTimeout(), durationRule),
 		require(isDuration(retryDelay), "retry_policy.delay", retryDelay, durationRule),
 		require(len(job.Payload) <= maxPayloadBytes, "the size of the payload", len(job.Payload), "at most 1 MiB"),
 	)

@@ -2,7 +2,6 @@ package lts
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -69,7 +68,6 @@ func (t JobType[T]) Handle(w *Worker, handler func(context.Context, *Job[T]) err
 	if w.handlers[t.name] != nil {
 		panic(fmt.Sprintf("lts: type %q has a handler already", t.name))
 	}
-	declared := t.withOptions(&ltspb.Job{}, nil)
 	removed := removedBy(t.defaults)
 	w.handlers[t.name] = func(ctx context.Context, attempt *Attempt) error {
 		payload, err := readPayload[T](attempt, removed)
@@ -80,25 +78,7 @@ func (t JobType[T]) Handle(w *Worker, handler func(context.Context, *Job[T]) err
 		if err := validate(&job.Payload); err != nil {
 			return unreadable(err)
 		}
-		// A panic leaves this error in place.
-		err = errPanicked
-		defer func() { warnOfMissingRetries(ctx, attempt, declared.MaxRetryTimes, err) }()
-		err = handler(ctx, job)
-		return err
-	}
-}
-
-var errPanicked = errors.New("the handler has panicked")
-
-// warnOfMissingRetries logs why a failed job gets none of the retries that its type declares.
-func warnOfMissingRetries(ctx context.Context, attempt *Attempt, declared int32, err error) {
-	if err == nil || declared == 0 || attempt.Fields.MaxRetryTimes > 0 {
-		return
-	}
-	switch failure(err, context.Cause(ctx)).Outcome {
-	case ltspb.AttemptOutcome_ATTEMPT_OUTCOME_EXCEPTION, ltspb.AttemptOutcome_ATTEMPT_OUTCOME_LATER:
-		attempt.Logger.Warn(fmt.Sprintf("lts: this job has no retries, although its type declares %d; "+
-			"to get them, submit the job with Submit of the type, or give it max_retry_times", declared))
+		return handler(ctx, job)
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 type Option func(*ltspb.Job)
 
 // Retries allows so many further attempts after an error. The default is none.
-func Retries(count int) Option { return func(j *ltspb.Job) { j.MaxRetryTimes = int32(count) } }
+func Retries(count int) Option { return func(j *ltspb.Job) { j.MaxRetryTimes = new(int32(count)) } }
 
 // RetryDelay sets the pause before each retry, or the first one of a backoff. The default is 30 s.
 func RetryDelay(delay time.Duration) Option {
@@ -45,7 +45,7 @@ func retryOption(change func(*ltspb.RetryPolicy)) Option {
 
 // Timeout limits each attempt. It is the deadline of the handler's context.
 func Timeout(limit time.Duration) Option {
-	return func(j *ltspb.Job) { j.ExecutionTimeout = milliseconds(limit) }
+	return func(j *ltspb.Job) { j.ExecutionTimeout = new(milliseconds(limit)) }
 }
 
 // At sets the time at which the job is due.

@@ -30,7 +30,7 @@ export type TrackerDeps = Core & Cluster & Schedules & DefinitionParts & Shards 
 export function wireTracker(ports: TrackerPorts, life: TrackerLife): TrackerDeps {
   const { config, store, registry, access, log, incarnation } = ports;
   const clock = new StoreClock(ports.clock, (byMs) => life.clockJumped(byMs));
-  const groups = new OwnedGroups(config.readyInMemory, config.fewRows);
+  const groups = new OwnedGroups(config.readyInMemory, config.fewRows, clock);
   const basis = { cluster: config.cluster, member: life.member, registry, store, access, log, clock, groups };
   const counter = new RunCounter(basis, incarnation);
   const cluster = wireCluster(ports, life, clock, () => core.directory.all());

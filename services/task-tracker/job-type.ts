@@ -12,10 +12,10 @@ import { withShorthands } from '../../shared/job/library/shorthands.ts';
 import { generatedRemover, resultReader, type TypedJob } from '../../shared/job/library/typed-job.ts';
 import { isTruncatedResult, truncationOf } from '../../shared/text/truncated.ts';
 import { delayOf, keepDelay } from '../../shared/time/relative-time.ts';
-import type { JobContext } from './run/job-context.ts';
 import type { Outcome } from './run/outcome.ts';
 import type { JobPart, PartResult, Runner, RunnerContext } from './run/runner.ts';
 import { asKey } from '../../shared/job/names/hashed-names.ts';
+import { declarationOf, type JobTypeLimits } from './typed/declared-rules.ts';
 import { isRemoved } from './typed/dropped-members.ts';
 import { sentPayload, uncheckedPayload } from './typed/sent-payload.ts';
 import { withGenerated } from './typed/generated-values.ts';
@@ -30,7 +30,7 @@ import {
 } from './typed/typed-runner.ts';
 
 export type * from './inferred-types.ts';
-export type { Failure, FailureOptions, NewFailureHandler, PayloadSchema, TypedJob };
+export type { Failure, FailureOptions, JobTypeLimits, NewFailureHandler, PayloadSchema, TypedJob };
 
 /** Fields that may be computed from the payload. */
 const computedFields = ['task_id', 'limit_key', 'title'] as const;
@@ -50,6 +50,8 @@ export type JobTypeDefinition<Input, Output> = Omit<JobInput, Fixed | Computed |
   partial_payload?: boolean | undefined;
   /** Puts `TYPE:` before each task id, so that types of one group may compute the same ids. Default false. */
   scope_ids?: boolean | undefined;
+  /** Limits of the type in its group, which the workers with its runner declare. */
+  limits?: JobTypeLimits | undefined;
 } & { [Name in Computed]?: string | ((payload: Output) => string | number) };
 
 /** Fields of one job, which replace the defaults of its type. */
@@ -70,7 +72,7 @@ export interface JobType<Input, Output = Input> {
   step(payload?: Input, options?: StepJobOptions): NewStepJob;
   /** Makes a part for `runParts`, which has the group, key and retries of this type. The name is unique within its run. */
   part(name: string, payload: Input, options?: StepJobOptions): JobPart;
-  /** Makes the runners of this type, to spread into others. A payload that no worker can read ends FAILED without a retry. */
+  /** Makes the runners of this type, to spread into others. Their worker declares its rules and limits. A payload that no worker can read ends FAILED without a retry. */
   runner(run: (payload: Output, context: RunnerContext) => unknown): Record<string, Runner>;
   /** Makes the runners for jobs of this type that have failed for good. They run once `failureHandler` is applied. */
   onFailure(
@@ -104,7 +106,7 @@ export function jobType<Input = unknown, Output = Input>(
   definition: JobTypeDefinition<Input, Output>,
 ): JobType<Input, Output>;
 export function jobType(definition: Definition): JobType<unknown> {
-  const { type, payload: schema, result: resultSchema, scope_ids: isScoped, removed, ...fields } = definition;
+  const { type, payload: schema, result: resultSchema, scope_ids: isScoped, removed, limits, ...fields } = definition;
   const { task_id: _task, limit_key: key, title: _title, partial_payload: isPartial, ...defaults } = fields;
   if (!type) refuse('type', type, 'give the name of the job type');
   const payloads = new Checker(type, 'payload', schema);
@@ -112,7 +114,7 @@ export function jobType(definition: Definition): JobType<unknown> {
   const results = resultSchema && new Checker(type, 'result', resultSchema);
   for (const name of ['instance_id', 'request_id'])
     if (name in defaults) refuse(name, (defaults as Values)[name], 'it names one submission; give it to job()');
-  checkJobFields(withShorthands({ ...defaults, type }));
+  const rules = declarationOf(checkJobFields(withShorthands({ ...defaults, type })), Boolean(key), limits);
   const scope = isScoped ? `${type}:` : '';
   const result = results && readResult.bind(undefined, results);
   const marked = (runner: Runner, more: Partial<Origin> = {}): Runner =>
@@ -123,7 +125,7 @@ export function jobType(definition: Definition): JobType<unknown> {
     job(payload, options = {}) {
       const own = onlyDefined(options);
       const inherited = {
-        ...defaults,
+        ...defaultsFor(own, defaults),
         ...('trigger_time' in own && { delay: undefined }),
         ...('delay' in own && { trigger_time: undefined }),
       };
@@ -150,12 +152,13 @@ export function jobType(definition: Definition): JobType<unknown> {
       return { ...stepJobOf({ ...defaults, ...fields, type }, options), name, as_job: true };
     },
     runner: (run) => ({
-      [type]: marked(async (context) => {
-        // A test may pass a context of its own.
-        if (defaults.max_retry_times) (context as Partial<JobContext>).noteDeclaredRetries?.(defaults.max_retry_times);
-        const returned = run(await payloadOf(reader, context), context);
-        return results ? storedResult(results, returned, context) : returned;
-      }),
+      [type]: marked(
+        async (context) => {
+          const returned = run(await payloadOf(reader, context), context);
+          return results ? storedResult(results, returned, context) : returned;
+        },
+        { rules },
+      ),
     }),
     onFailure: (run, options = {}) => ({
       [`${type}.failed`]: marked(failureRunner(reader, run, options), { handles: type }),
@@ -229,8 +232,15 @@ function refuseGeneratedNames(definition: Definition, options: object, first: un
 
 /** Returns the job of a step or part, without the defaults that only a whole run can have. */
 function stepJobOf(fields: Values & { type: string }, options: object): NewStepJob {
-  const inherited = Object.entries(fields).filter(([name]) => typeof jobFieldNamed(name)?.inSteps === 'string');
+  const inherited = Object.entries(defaultsFor(options, fields)).filter(
+    ([name]) => typeof jobFieldNamed(name)?.inSteps === 'string',
+  );
   return checkJobFields({ ...Object.fromEntries(inherited), ...onlyDefined(options), type: fields.type }) as NewStepJob;
+}
+
+/** Returns the defaults of a type for a job with these options. One that is at-most-once by itself gets no retries. */
+function defaultsFor<Defaults extends object>({ on_worker_loss: loss }: JobOptions, defaults: Defaults): Defaults {
+  return String(loss).endsWith('FAIL') ? { ...defaults, max_retry_times: undefined } : defaults;
 }
 
 function readResult(checker: Checker<unknown>, ended: EndedRun | EndedPart): unknown {

@@ -29,6 +29,7 @@ import type { ThreadSettings, ToMain, UndeliveredResult } from './session/messag
 import { directLogOf } from './session/port-logger.ts';
 import { type StreamListener, type StreamSide, StreamThread } from './session/stream-thread.ts';
 import { TaskClaims } from './session/task-claims.ts';
+import { typeRulesOf } from './typed/declared-rules.ts';
 import { IdleRunners } from './typed/idle-runners.ts';
 import type { Run } from './run/run.ts';
 
@@ -198,7 +199,15 @@ export class TaskTracker {
     this.#testWatch = clock.test?.watch(() => pool.busy());
     const links = { claims: claims.shared, directLog: directLogOf(this.#log), access: this.#access };
     this.#thread = open(
-      { ...settings, ...links, tags, incarnation: this.incarnation, types: table.types, version },
+      {
+        ...settings,
+        ...links,
+        tags,
+        incarnation: this.incarnation,
+        types: table.types,
+        typeRules: typeRulesOf(runners),
+        version,
+      },
       { take: (message) => this.#take(message), died: (error) => this.#died(error) },
     );
     await this.#started.promise;

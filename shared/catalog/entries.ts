@@ -29,7 +29,7 @@ export function unpacked(value: CatalogValue__Output | null): { kind: NamedKind;
 }
 
 /** Checks an entry, and returns its value with all fields. Throws INVALID_ARGUMENT or CRON_INVALID. */
-export function checkedEntry(kind: NamedKind, name: unknown, { _undoes, ...given }: Values): Values {
+export function checkedEntry(kind: NamedKind, name: unknown, { _undoes, _max_retry_times, ...given }: Values): Values {
   entryNameCheck(name, 'name');
   const value = withDefaults(kind, checkFields(given, kind.fields, ''));
   checkFields(value, kind.fields, '');

@@ -4,7 +4,7 @@ import { jobFields } from '../job/job-fields.ts';
 import { groupCheck } from '../job/job-names.ts';
 import type { CatalogKind } from './kind.ts';
 
-export const failureHandler: CatalogKind<Omit<FailureHandler__Output, '_undoes'>> = {
+export const failureHandler: CatalogKind<Omit<FailureHandler__Output, '_undoes' | '_max_retry_times'>> = {
   list: 'failure_handlers',
   plural: 'failure handlers',
   maxEntries: 1_000,

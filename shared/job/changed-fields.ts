@@ -1,5 +1,5 @@
 import type { Workflow } from '../grpc/generated/lts/v1/Workflow.ts';
-import { givenFields, submissionFields } from './given-fields.ts';
+import { givenFields, submissionFields, zeroIsValue } from './given-fields.ts';
 
 /** A field that differs between two definitions of a job, as texts. An empty text means that it is not set. */
 export interface ChangedField {
@@ -15,7 +15,7 @@ export function changedFields(before: object, after: object, isSparse = false): 
     .filter((name) => !submissionFields.includes(name))
     .flatMap((name) => {
       if (name === 'workflow') return changedSteps(from[name], to[name]);
-      const field = { name, from: textOf(from[name]), to: textOf(to[name]) };
+      const field = { name, from: textOf(from[name], name), to: textOf(to[name], name) };
       return field.from === field.to ? [] : [field];
     });
 }
@@ -35,9 +35,9 @@ function changedSteps(before: unknown, after: unknown): ChangedField[] {
   });
 }
 
-function textOf(value: unknown): string {
+function textOf(value: unknown, name = ''): string {
   // JSON has large numbers as texts.
-  if (value === undefined || value === '0') return '';
+  if (value === undefined || (value === '0' && !zeroIsValue.has(name))) return '';
   if (value instanceof Uint8Array) return bytesText(value);
   return typeof value === 'string' ? value : JSON.stringify(value);
 }

@@ -12,6 +12,9 @@ export const mapFields: ReadonlySet<string> = new Set([
   'overruled',
 ]);
 
+/** Fields of a job in which 0 differs from no value. */
+export const zeroIsValue: ReadonlySet<string> = new Set(['priority', 'max_retry_times', 'execution_timeout']);
+
 /** Fields that describe one submission of a job. They are no part of its definition. */
 export const submissionFields: readonly string[] = [
   'nominal_time',
@@ -46,9 +49,11 @@ export function givenFields(message: object, isSparse = false): Record<string, u
 }
 
 /** Whether a field is set. In a decoded message, `_name` says that an optional field is, though it may be 0 or false. */
-function isGiven(message: object, name: string): boolean {
+export function isGiven(message: object, name: string): boolean {
   const value = (message as Record<string, unknown>)[name];
-  return !isEmptyValue(value) || (value !== undefined && `_${name}` in message);
+  return (
+    !isEmptyValue(value) || (value === 0 && zeroIsValue.has(name)) || (value !== undefined && `_${name}` in message)
+  );
 }
 
 function given(value: unknown, isSparse: boolean): unknown {

@@ -1,6 +1,6 @@
 import { isId } from '../ids.ts';
 import { flag, matching, message, refuse, time, whole } from './field-checks.ts';
-import { batchOf } from '../workflow/batches.ts';
+import { batchOf, maxParallelParts } from '../workflow/batches.ts';
 import { nameCheck, taskIdCheck } from './names/name-rule.ts';
 
 export { taskIdCheck };
@@ -50,6 +50,7 @@ export const parentCheck = message({
   added_by: instanceIdCheck,
   occurrence: whole(0, 2 ** 31 - 1, ''),
   wait_number: whole(0, 2 ** 31 - 1, ''),
+  max_parallel: whole(0, maxParallelParts, ''),
   origin: (origin, field) => {
     const batch = typeof origin === 'string' ? batchOf({ origin }) : undefined;
     if (batch === undefined) return labelCheck(origin, field);
@@ -64,4 +65,5 @@ export const rootRunCheck = message({
   scheduled: flag,
   under_key: flag,
   key_depth: whole(1, 2 ** 31 - 1, ''),
+  under_at_most_once: flag,
 });

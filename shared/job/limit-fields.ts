@@ -1,10 +1,11 @@
 import { LtsError } from '../errors/lts-error.ts';
 import type { GroupLimits } from '../grpc/generated/lts/v1/GroupLimits.ts';
 import type { KeyLimits } from '../grpc/generated/lts/v1/KeyLimits.ts';
+import type { TypeLimits } from '../grpc/generated/lts/v1/TypeLimits.ts';
 import { type FieldCheck, flag, refuse, whole } from './field-checks.ts';
 
 /*
- * The limits of groups and keys with their ranges, for the tracker, the library and the files of `lts apply`.
+ * The limits of groups, types and keys with their ranges, for the tracker, the library and the files of `lts apply`.
  */
 
 /** The value that removes a numeric limit in a request. */
@@ -44,7 +45,16 @@ export const keyLimitChecks: LimitChecks<KeyLimits> = {
   paused: flag,
 };
 
-export const groupLimitChecks: LimitChecks<GroupLimits> = {
+/** Maximum number of types of a group for which operators have set limits. */
+export const maxLimitedTypes = 1_000;
+
+export const typeLimitChecks: LimitChecks<TypeLimits> = {
+  max_running: whole(1, maxRunningLimit, ''),
+  starts_per_second: rate(maxGroupRate),
+  paused: flag,
+};
+
+export const groupLimitChecks: LimitChecks<Omit<GroupLimits, 'types'>> = {
   max_running: whole(0, maxRunningLimit, ''),
   starts_per_second: rate(maxGroupRate),
   backlog: whole(0, Number.MAX_SAFE_INTEGER, ''),

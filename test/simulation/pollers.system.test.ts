@@ -56,6 +56,7 @@ describe('a worker that polls', () => {
   const checked: PollRequest = {
     ...poll,
     tags: [],
+    type_rules: [],
     resources: {},
     shards: false,
     release: '',

@@ -110,7 +110,7 @@ export class SimRunner {
       ofRun ??
       (job.parent?.step ? planOfStep(instanceId) : later);
     const startedAt = this.#clock.now();
-    if (job.execution_timeout > 0 && !job.sharding)
+    if (job.execution_timeout && !job.sharding)
       this.#send({ kind: 'begun', run: { handle, startedAt, limitMs: job.execution_timeout } });
     const end = this.#world.scheduler.after(
       plan.durationMs,

@@ -963,7 +963,7 @@ type GroupLimits struct {
 	// Runs the jobs of each limit_key one after the other: by priority, then in the order of their acceptance. A run that
 	// waits for its retry keeps its place.
 	KeyInOrder *bool `protobuf:"varint,7,opt,name=key_in_order,json=keyInOrder,proto3,oneof" json:"key_in_order,omitempty"`
-	// Spaces the starts of all rates of the group and of its keys evenly: unused starts are saved for 20 ms only. This is the
+	// Spaces the starts of all rates of the group, its types and its keys evenly: unused starts are saved for 20 ms only. This is the
 	// default. False allows a burst of one second's starts.
 	EvenStarts *bool `protobuf:"varint,8,opt,name=even_starts,json=evenStarts,proto3,oneof" json:"even_starts,omitempty"`
 	// Time from the end of a run to the erasure of its content, as by EraseJobs. A run with an undelivered result waits
@@ -973,6 +973,9 @@ type GroupLimits struct {
 	KeepFor *int64 `protobuf:"varint,10,opt,name=keep_for,json=keepFor,proto3,oneof" json:"keep_for,omitempty"`
 	// Like keep_for, for runs that are FAILED, LOST or MISSED, and for the manual runs of schedules, which may repair them.
 	KeepFailedFor *int64 `protobuf:"varint,11,opt,name=keep_failed_for,json=keepFailedFor,proto3,oneof" json:"keep_failed_for,omitempty"`
+	// Limits that an operator has set for job types, by type. Each replaces the one that the workers declare, until -1
+	// removes it. Maximum 1,000 types.
+	Types         map[string]*TypeLimits `protobuf:"bytes,12,rep,name=types,proto3" json:"types,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1082,6 +1085,13 @@ func (x *GroupLimits) GetKeepFailedFor() int64 {
 		return *x.KeepFailedFor
 	}
 	return 0
+}
+
+func (x *GroupLimits) GetTypes() map[string]*TypeLimits {
+	if x != nil {
+		return x.Types
+	}
+	return nil
 }
 
 // Limits of one limit_key. A field that is not set means that the key_* field of the group applies.
@@ -1374,7 +1384,11 @@ type SetGroupLimitsResponse struct {
 	// All limits of the group.
 	Limits *GroupLimits `protobuf:"bytes,1,opt,name=limits,proto3" json:"limits,omitempty"`
 	// End of a pause with `pause_for`, in milliseconds since 1970 UTC.
-	PausedUntil   *int64 `protobuf:"varint,2,opt,name=paused_until,json=pausedUntil,proto3,oneof" json:"paused_until,omitempty"`
+	PausedUntil *int64 `protobuf:"varint,2,opt,name=paused_until,json=pausedUntil,proto3,oneof" json:"paused_until,omitempty"`
+	// As in Queue.
+	DeclaredLimits map[string]*TypeLimits `protobuf:"bytes,3,rep,name=declared_limits,json=declaredLimits,proto3" json:"declared_limits,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// Names a limited type that none of the connected workers runs, since it may be mistyped.
+	Warning       *string `protobuf:"bytes,4,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1421,6 +1435,20 @@ func (x *SetGroupLimitsResponse) GetPausedUntil() int64 {
 		return *x.PausedUntil
 	}
 	return 0
+}
+
+func (x *SetGroupLimitsResponse) GetDeclaredLimits() map[string]*TypeLimits {
+	if x != nil {
+		return x.DeclaredLimits
+	}
+	return nil
+}
+
+func (x *SetGroupLimitsResponse) GetWarning() string {
+	if x != nil && x.Warning != nil {
+		return *x.Warning
+	}
+	return ""
 }
 
 // An empty request.
@@ -2056,7 +2084,7 @@ const file_ltspb_admin_service_proto_rawDesc = "" +
 	"\x0esearched_after\x18\x03 \x01(\x03R\rsearchedAfter\x12\x1a\n" +
 	"\bfiltered\x18\x04 \x01(\bR\bfiltered\x123\n" +
 	"\x13all_filters_applied\x18\x05 \x01(\bH\x00R\x11allFiltersApplied\x88\x01\x01B\x16\n" +
-	"\x14_all_filters_applied\"\x82\x05\n" +
+	"\x14_all_filters_applied\"\x84\x06\n" +
 	"\vGroupLimits\x12\x1d\n" +
 	"\abacklog\x18\x01 \x01(\x03H\x00R\abacklog\x88\x01\x01\x12$\n" +
 	"\vmax_running\x18\x02 \x01(\x05H\x01R\n" +
@@ -2074,7 +2102,12 @@ const file_ltspb_admin_service_proto_rawDesc = "" +
 	"\bkeep_for\x18\n" +
 	" \x01(\x03H\tR\akeepFor\x88\x01\x01\x12+\n" +
 	"\x0fkeep_failed_for\x18\v \x01(\x03H\n" +
-	"R\rkeepFailedFor\x88\x01\x01B\n" +
+	"R\rkeepFailedFor\x88\x01\x01\x123\n" +
+	"\x05types\x18\f \x03(\v2\x1d.ltspb.GroupLimits.TypesEntryR\x05types\x1aK\n" +
+	"\n" +
+	"TypesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12'\n" +
+	"\x05value\x18\x02 \x01(\v2\x11.ltspb.TypeLimitsR\x05value:\x028\x01B\n" +
 	"\n" +
 	"\b_backlogB\x0e\n" +
 	"\f_max_runningB\x14\n" +
@@ -2114,11 +2147,18 @@ const file_ltspb_admin_service_proto_rawDesc = "" +
 	"\x0fexpected_limits\x18\x03 \x01(\v2\x12.ltspb.GroupLimitsR\x0eexpectedLimits\x12 \n" +
 	"\tpause_for\x18\x04 \x01(\x03H\x00R\bpauseFor\x88\x01\x01B\f\n" +
 	"\n" +
-	"_pause_for\"}\n" +
+	"_pause_for\"\xda\x02\n" +
 	"\x16SetGroupLimitsResponse\x12*\n" +
 	"\x06limits\x18\x01 \x01(\v2\x12.ltspb.GroupLimitsR\x06limits\x12&\n" +
-	"\fpaused_until\x18\x02 \x01(\x03H\x00R\vpausedUntil\x88\x01\x01B\x0f\n" +
-	"\r_paused_until\"\x92\x01\n" +
+	"\fpaused_until\x18\x02 \x01(\x03H\x00R\vpausedUntil\x88\x01\x01\x12Z\n" +
+	"\x0fdeclared_limits\x18\x03 \x03(\v21.ltspb.SetGroupLimitsResponse.DeclaredLimitsEntryR\x0edeclaredLimits\x12\x1d\n" +
+	"\awarning\x18\x04 \x01(\tH\x01R\awarning\x88\x01\x01\x1aT\n" +
+	"\x13DeclaredLimitsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12'\n" +
+	"\x05value\x18\x02 \x01(\v2\x11.ltspb.TypeLimitsR\x05value:\x028\x01B\x0f\n" +
+	"\r_paused_untilB\n" +
+	"\n" +
+	"\b_warning\"\x92\x01\n" +
 	"\x10ListNodesRequest\x12\x17\n" +
 	"\amay_run\x18\x01 \x01(\tR\x06mayRun\x12\x1b\n" +
 	"\twith_gone\x18\x02 \x01(\bR\bwithGone\x12#\n" +
@@ -2198,7 +2238,7 @@ func file_ltspb_admin_service_proto_rawDescGZIP() []byte {
 }
 
 var file_ltspb_admin_service_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_ltspb_admin_service_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_ltspb_admin_service_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
 var file_ltspb_admin_service_proto_goTypes = []any{
 	(NodeKind)(0),                  // 0: ltspb.NodeKind
 	(NodeState)(0),                 // 1: ltspb.NodeState
@@ -2221,38 +2261,45 @@ var file_ltspb_admin_service_proto_goTypes = []any{
 	(*Node)(nil),                   // 18: ltspb.Node
 	(*TrackerHealth)(nil),          // 19: ltspb.TrackerHealth
 	(*NodeResource)(nil),           // 20: ltspb.NodeResource
-	(*Instance)(nil),               // 21: ltspb.Instance
-	(EndCause)(0),                  // 22: ltspb.EndCause
-	(*StreamSettings)(nil),         // 23: ltspb.StreamSettings
-	(InstanceState)(0),             // 24: ltspb.InstanceState
-	(FailureState)(0),              // 25: ltspb.FailureState
+	nil,                            // 21: ltspb.GroupLimits.TypesEntry
+	nil,                            // 22: ltspb.SetGroupLimitsResponse.DeclaredLimitsEntry
+	(*Instance)(nil),               // 23: ltspb.Instance
+	(EndCause)(0),                  // 24: ltspb.EndCause
+	(*StreamSettings)(nil),         // 25: ltspb.StreamSettings
+	(InstanceState)(0),             // 26: ltspb.InstanceState
+	(FailureState)(0),              // 27: ltspb.FailureState
+	(*TypeLimits)(nil),             // 28: ltspb.TypeLimits
 }
 var file_ltspb_admin_service_proto_depIdxs = []int32{
-	21, // 0: ltspb.GetInstanceResponse.instance:type_name -> ltspb.Instance
-	22, // 1: ltspb.GetInstanceResponse.left_out_cause:type_name -> ltspb.EndCause
-	23, // 2: ltspb.GetInstanceResponse.schedule_stream:type_name -> ltspb.StreamSettings
+	23, // 0: ltspb.GetInstanceResponse.instance:type_name -> ltspb.Instance
+	24, // 1: ltspb.GetInstanceResponse.left_out_cause:type_name -> ltspb.EndCause
+	25, // 2: ltspb.GetInstanceResponse.schedule_stream:type_name -> ltspb.StreamSettings
 	5,  // 3: ltspb.WatchEndsRequest.runs:type_name -> ltspb.AwaitedRun
-	21, // 4: ltspb.WatchEndsResponse.instances:type_name -> ltspb.Instance
+	23, // 4: ltspb.WatchEndsResponse.instances:type_name -> ltspb.Instance
 	7,  // 5: ltspb.WatchEndsResponse.refusals:type_name -> ltspb.RefusedWait
-	24, // 6: ltspb.ListInstancesRequest.states:type_name -> ltspb.InstanceState
-	25, // 7: ltspb.ListInstancesRequest.failure_state:type_name -> ltspb.FailureState
-	21, // 8: ltspb.ListInstancesResponse.instances:type_name -> ltspb.Instance
-	11, // 9: ltspb.SetKeyLimitsRequest.limits:type_name -> ltspb.KeyLimits
-	11, // 10: ltspb.SetKeyLimitsRequest.expected_limits:type_name -> ltspb.KeyLimits
-	11, // 11: ltspb.SetKeyLimitsResponse.limits:type_name -> ltspb.KeyLimits
-	10, // 12: ltspb.SetGroupLimitsRequest.limits:type_name -> ltspb.GroupLimits
-	10, // 13: ltspb.SetGroupLimitsRequest.expected_limits:type_name -> ltspb.GroupLimits
-	10, // 14: ltspb.SetGroupLimitsResponse.limits:type_name -> ltspb.GroupLimits
-	18, // 15: ltspb.ListNodesResponse.nodes:type_name -> ltspb.Node
-	0,  // 16: ltspb.Node.kind:type_name -> ltspb.NodeKind
-	1,  // 17: ltspb.Node.state:type_name -> ltspb.NodeState
-	20, // 18: ltspb.Node.resources:type_name -> ltspb.NodeResource
-	19, // 19: ltspb.Node.health:type_name -> ltspb.TrackerHealth
-	20, // [20:20] is the sub-list for method output_type
-	20, // [20:20] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	26, // 6: ltspb.ListInstancesRequest.states:type_name -> ltspb.InstanceState
+	27, // 7: ltspb.ListInstancesRequest.failure_state:type_name -> ltspb.FailureState
+	23, // 8: ltspb.ListInstancesResponse.instances:type_name -> ltspb.Instance
+	21, // 9: ltspb.GroupLimits.types:type_name -> ltspb.GroupLimits.TypesEntry
+	11, // 10: ltspb.SetKeyLimitsRequest.limits:type_name -> ltspb.KeyLimits
+	11, // 11: ltspb.SetKeyLimitsRequest.expected_limits:type_name -> ltspb.KeyLimits
+	11, // 12: ltspb.SetKeyLimitsResponse.limits:type_name -> ltspb.KeyLimits
+	10, // 13: ltspb.SetGroupLimitsRequest.limits:type_name -> ltspb.GroupLimits
+	10, // 14: ltspb.SetGroupLimitsRequest.expected_limits:type_name -> ltspb.GroupLimits
+	10, // 15: ltspb.SetGroupLimitsResponse.limits:type_name -> ltspb.GroupLimits
+	22, // 16: ltspb.SetGroupLimitsResponse.declared_limits:type_name -> ltspb.SetGroupLimitsResponse.DeclaredLimitsEntry
+	18, // 17: ltspb.ListNodesResponse.nodes:type_name -> ltspb.Node
+	0,  // 18: ltspb.Node.kind:type_name -> ltspb.NodeKind
+	1,  // 19: ltspb.Node.state:type_name -> ltspb.NodeState
+	20, // 20: ltspb.Node.resources:type_name -> ltspb.NodeResource
+	19, // 21: ltspb.Node.health:type_name -> ltspb.TrackerHealth
+	28, // 22: ltspb.GroupLimits.TypesEntry.value:type_name -> ltspb.TypeLimits
+	28, // 23: ltspb.SetGroupLimitsResponse.DeclaredLimitsEntry.value:type_name -> ltspb.TypeLimits
+	24, // [24:24] is the sub-list for method output_type
+	24, // [24:24] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_ltspb_admin_service_proto_init() }
@@ -2276,7 +2323,7 @@ func file_ltspb_admin_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ltspb_admin_service_proto_rawDesc), len(file_ltspb_admin_service_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   19,
+			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -31,9 +31,9 @@ type FailureHandler struct {
 	Type string `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
 	// Type of the job that is started. Required.
 	HandlerType string `protobuf:"bytes,3,opt,name=handler_type,json=handlerType,proto3" json:"handler_type,omitempty"`
-	// Maximum number of retries of that job. Default 0, maximum 1,000.
-	MaxRetryTimes int32 `protobuf:"varint,4,opt,name=max_retry_times,json=maxRetryTimes,proto3" json:"max_retry_times,omitempty"`
-	// Delays before its retries. Unset means 30 s before each.
+	// Maximum number of retries of that job, as in Job.
+	MaxRetryTimes *int32 `protobuf:"varint,4,opt,name=max_retry_times,json=maxRetryTimes,proto3,oneof" json:"max_retry_times,omitempty"`
+	// Delays before its retries, as in Job.
 	RetryPolicy *RetryPolicy `protobuf:"bytes,5,opt,name=retry_policy,json=retryPolicy,proto3" json:"retry_policy,omitempty"`
 	// Whether that job takes back work of the failed run, as a refund does. A retry that keeps work then needs `force`.
 	// If this is unset, it needs `nothing_undone`, except for the type *, whose handler never undoes.
@@ -94,8 +94,8 @@ func (x *FailureHandler) GetHandlerType() string {
 }
 
 func (x *FailureHandler) GetMaxRetryTimes() int32 {
-	if x != nil {
-		return x.MaxRetryTimes
+	if x != nil && x.MaxRetryTimes != nil {
+		return *x.MaxRetryTimes
 	}
 	return 0
 }
@@ -118,15 +118,16 @@ var File_ltspb_catalog_service_proto protoreflect.FileDescriptor
 
 const file_ltspb_catalog_service_proto_rawDesc = "" +
 	"\n" +
-	"\x1bltspb/catalog_service.proto\x12\x05ltspb\x1a\x0fltspb/job.proto\"\xed\x01\n" +
+	"\x1bltspb/catalog_service.proto\x12\x05ltspb\x1a\x0fltspb/job.proto\"\x86\x02\n" +
 	"\x0eFailureHandler\x12\x1d\n" +
 	"\n" +
 	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12!\n" +
-	"\fhandler_type\x18\x03 \x01(\tR\vhandlerType\x12&\n" +
-	"\x0fmax_retry_times\x18\x04 \x01(\x05R\rmaxRetryTimes\x125\n" +
+	"\fhandler_type\x18\x03 \x01(\tR\vhandlerType\x12+\n" +
+	"\x0fmax_retry_times\x18\x04 \x01(\x05H\x00R\rmaxRetryTimes\x88\x01\x01\x125\n" +
 	"\fretry_policy\x18\x05 \x01(\v2\x12.ltspb.RetryPolicyR\vretryPolicy\x12\x1b\n" +
-	"\x06undoes\x18\x06 \x01(\bH\x00R\x06undoes\x88\x01\x01B\t\n" +
+	"\x06undoes\x18\x06 \x01(\bH\x01R\x06undoes\x88\x01\x01B\x12\n" +
+	"\x10_max_retry_timesB\t\n" +
 	"\a_undoesB Z\x1elight-task-scheduler/lts/ltspbb\x06proto3"
 
 var (

@@ -502,9 +502,13 @@ type Instance struct {
 	// dismissed. Only GetInstance and ListInstances return it.
 	FailureState *FailureState `protobuf:"varint,29,opt,name=failure_state,json=failureState,proto3,enum=ltspb.FailureState,oneof" json:"failure_state,omitempty"`
 	// Who has dismissed its failure, and why. Not set if nobody has.
-	Dismissal     *Dismissal `protobuf:"bytes,30,opt,name=dismissal,proto3,oneof" json:"dismissal,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Dismissal *Dismissal `protobuf:"bytes,30,opt,name=dismissal,proto3,oneof" json:"dismissal,omitempty"`
+	// The rules that `job` does not set, and that the run has from its type. They can change until its first attempt.
+	TypeRules *TypeRules `protobuf:"bytes,31,opt,name=type_rules,json=typeRules,proto3,oneof" json:"type_rules,omitempty"`
+	// True if it is at-most-once because the run that has added it is.
+	InheritsAtMostOnce *bool `protobuf:"varint,32,opt,name=inherits_at_most_once,json=inheritsAtMostOnce,proto3,oneof" json:"inherits_at_most_once,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *Instance) Reset() {
@@ -745,6 +749,20 @@ func (x *Instance) GetDismissal() *Dismissal {
 		return x.Dismissal
 	}
 	return nil
+}
+
+func (x *Instance) GetTypeRules() *TypeRules {
+	if x != nil {
+		return x.TypeRules
+	}
+	return nil
+}
+
+func (x *Instance) GetInheritsAtMostOnce() bool {
+	if x != nil && x.InheritsAtMostOnce != nil {
+		return *x.InheritsAtMostOnce
+	}
+	return false
 }
 
 // A user's decision that a failure needs no repair.
@@ -1092,7 +1110,7 @@ var File_ltspb_instance_proto protoreflect.FileDescriptor
 
 const file_ltspb_instance_proto_rawDesc = "" +
 	"\n" +
-	"\x14ltspb/instance.proto\x12\x05ltspb\x1a\x0fltspb/job.proto\"\xd3\b\n" +
+	"\x14ltspb/instance.proto\x12\x05ltspb\x1a\x0fltspb/job.proto\"\xea\t\n" +
 	"\bInstance\x12\x1f\n" +
 	"\vinstance_id\x18\x01 \x01(\tR\n" +
 	"instanceId\x12\x1c\n" +
@@ -1130,11 +1148,16 @@ const file_ltspb_instance_proto_rawDesc = "" +
 	"\x06period\x18\x1b \x01(\tR\x06period\x12,\n" +
 	"\x05parts\x18\x1c \x01(\v2\x11.ltspb.PartCountsH\x00R\x05parts\x88\x01\x01\x12=\n" +
 	"\rfailure_state\x18\x1d \x01(\x0e2\x13.ltspb.FailureStateH\x01R\ffailureState\x88\x01\x01\x123\n" +
-	"\tdismissal\x18\x1e \x01(\v2\x10.ltspb.DismissalH\x02R\tdismissal\x88\x01\x01B\b\n" +
+	"\tdismissal\x18\x1e \x01(\v2\x10.ltspb.DismissalH\x02R\tdismissal\x88\x01\x01\x124\n" +
+	"\n" +
+	"type_rules\x18\x1f \x01(\v2\x10.ltspb.TypeRulesH\x03R\ttypeRules\x88\x01\x01\x126\n" +
+	"\x15inherits_at_most_once\x18  \x01(\bH\x04R\x12inheritsAtMostOnce\x88\x01\x01B\b\n" +
 	"\x06_partsB\x10\n" +
 	"\x0e_failure_stateB\f\n" +
 	"\n" +
-	"_dismissal\"?\n" +
+	"_dismissalB\r\n" +
+	"\v_type_rulesB\x18\n" +
+	"\x16_inherits_at_most_once\"?\n" +
 	"\tDismissal\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\tR\x02by\x12\x12\n" +
@@ -1260,6 +1283,7 @@ var file_ltspb_instance_proto_goTypes = []any{
 	nil,                 // 10: ltspb.RunState.SignalsEntry
 	nil,                 // 11: ltspb.RunState.SignalTimesEntry
 	(*Job)(nil),         // 12: ltspb.Job
+	(*TypeRules)(nil),   // 13: ltspb.TypeRules
 }
 var file_ltspb_instance_proto_depIdxs = []int32{
 	12, // 0: ltspb.Instance.job:type_name -> ltspb.Job
@@ -1269,14 +1293,15 @@ var file_ltspb_instance_proto_depIdxs = []int32{
 	7,  // 4: ltspb.Instance.parts:type_name -> ltspb.PartCounts
 	0,  // 5: ltspb.Instance.failure_state:type_name -> ltspb.FailureState
 	6,  // 6: ltspb.Instance.dismissal:type_name -> ltspb.Dismissal
-	10, // 7: ltspb.RunState.signals:type_name -> ltspb.RunState.SignalsEntry
-	11, // 8: ltspb.RunState.signal_times:type_name -> ltspb.RunState.SignalTimesEntry
-	4,  // 9: ltspb.LogLine.level:type_name -> ltspb.LogLevel
-	10, // [10:10] is the sub-list for method output_type
-	10, // [10:10] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	13, // 7: ltspb.Instance.type_rules:type_name -> ltspb.TypeRules
+	10, // 8: ltspb.RunState.signals:type_name -> ltspb.RunState.SignalsEntry
+	11, // 9: ltspb.RunState.signal_times:type_name -> ltspb.RunState.SignalTimesEntry
+	4,  // 10: ltspb.LogLine.level:type_name -> ltspb.LogLevel
+	11, // [11:11] is the sub-list for method output_type
+	11, // [11:11] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_ltspb_instance_proto_init() }

@@ -899,9 +899,9 @@ type Job struct {
 	// next point of the grid fires first. Maximum of this and all other times in requests: 253402300799999, the end of
 	// the year 9999.
 	TriggerTime int64 `protobuf:"varint,8,opt,name=trigger_time,json=triggerTime,proto3" json:"trigger_time,omitempty"`
-	// Maximum number of retries after LATER or EXCEPTION. Default 0, maximum 1,000.
-	MaxRetryTimes int32 `protobuf:"varint,9,opt,name=max_retry_times,json=maxRetryTimes,proto3" json:"max_retry_times,omitempty"`
-	// Delays before the retries. Unset means 30 s before each.
+	// Maximum number of retries after LATER or EXCEPTION, up to 1,000. Default: that of its type (see TypeRules), else 0.
+	MaxRetryTimes *int32 `protobuf:"varint,9,opt,name=max_retry_times,json=maxRetryTimes,proto3,oneof" json:"max_retry_times,omitempty"`
+	// Delays before the retries. Default: those of its type, else 30 s before each.
 	RetryPolicy *RetryPolicy `protobuf:"bytes,10,opt,name=retry_policy,json=retryPolicy,proto3" json:"retry_policy,omitempty"`
 	// Delivers the final result to a JobClient of submit_node_group.
 	NeedFeedback bool `protobuf:"varint,11,opt,name=need_feedback,json=needFeedback,proto3" json:"need_feedback,omitempty"`
@@ -911,11 +911,13 @@ type Job struct {
 	// the waiting job.
 	ReplaceOnExist bool `protobuf:"varint,13,opt,name=replace_on_exist,json=replaceOnExist,proto3" json:"replace_on_exist,omitempty"`
 	// Timeout of one attempt, in milliseconds. An attempt that exceeds it ends as EXCEPTION. 0 means no limit. Maximum
-	// 366 days.
-	ExecutionTimeout int64 `protobuf:"varint,14,opt,name=execution_timeout,json=executionTimeout,proto3" json:"execution_timeout,omitempty"`
-	// Handling of a running attempt whose worker is lost. Default REQUEUE (at-least-once).
+	// 366 days. Default: that of its type, else 0.
+	ExecutionTimeout *int64 `protobuf:"varint,14,opt,name=execution_timeout,json=executionTimeout,proto3,oneof" json:"execution_timeout,omitempty"`
+	// Handling of a running attempt whose worker is lost. Default: that of its type, else FAIL for a part without retries
+	// whose run has FAIL, else REQUEUE (at-least-once). A job that says FAIL gets no retries from its type.
 	OnWorkerLoss OnWorkerLoss `protobuf:"varint,15,opt,name=on_worker_loss,json=onWorkerLoss,proto3,enum=ltspb.OnWorkerLoss" json:"on_worker_loss,omitempty"`
-	// Number of started and lost attempts after which the job ends as LOST. Default 3, from 1 to 1,000.
+	// Number of started and lost attempts after which the job ends as LOST, from 1 to 1,000. Default: that of its
+	// type, else 3.
 	MaxLost *int32 `protobuf:"varint,16,opt,name=max_lost,json=maxLost,proto3,oneof" json:"max_lost,omitempty"`
 	// UUIDv7 of this submission. Default: a new one. If you generate it, you can send the same job again without creating
 	// a second one, as with request_id. For a schedule it is the id of the schedule; each run gets an id of its own.
@@ -1171,8 +1173,8 @@ func (x *Job) GetTriggerTime() int64 {
 }
 
 func (x *Job) GetMaxRetryTimes() int32 {
-	if x != nil {
-		return x.MaxRetryTimes
+	if x != nil && x.MaxRetryTimes != nil {
+		return *x.MaxRetryTimes
 	}
 	return 0
 }
@@ -1206,8 +1208,8 @@ func (x *Job) GetReplaceOnExist() bool {
 }
 
 func (x *Job) GetExecutionTimeout() int64 {
-	if x != nil {
-		return x.ExecutionTimeout
+	if x != nil && x.ExecutionTimeout != nil {
+		return *x.ExecutionTimeout
 	}
 	return 0
 }
@@ -1590,6 +1592,182 @@ func (x *Job) GetOriginalTaskId() string {
 	return ""
 }
 
+// The rules and limits of a job type, as a worker declares them. A job gets each rule that it does not set itself. The
+// worker of its first attempt decides, and the rules then stay with the run. A worker that does not list the type leaves
+// the rules that other workers had declared when the job was accepted.
+type TypeRules struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Name of the type. One of those that the worker runs.
+	Type string `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
+	// As in Job.
+	MaxRetryTimes *int32 `protobuf:"varint,2,opt,name=max_retry_times,json=maxRetryTimes,proto3,oneof" json:"max_retry_times,omitempty"`
+	// As in Job.
+	RetryPolicy *RetryPolicy `protobuf:"bytes,3,opt,name=retry_policy,json=retryPolicy,proto3" json:"retry_policy,omitempty"`
+	// As in Job.
+	ExecutionTimeout *int64 `protobuf:"varint,4,opt,name=execution_timeout,json=executionTimeout,proto3,oneof" json:"execution_timeout,omitempty"`
+	// As in Job.
+	OnWorkerLoss OnWorkerLoss `protobuf:"varint,5,opt,name=on_worker_loss,json=onWorkerLoss,proto3,enum=ltspb.OnWorkerLoss" json:"on_worker_loss,omitempty"`
+	// As in Job.
+	MaxLost *int32 `protobuf:"varint,6,opt,name=max_lost,json=maxLost,proto3,oneof" json:"max_lost,omitempty"`
+	// True if the jobs of the type have a limit_key, which only their submitter can compute. While the group has limits
+	// for each key, a job that only names the type and has no key is refused.
+	HasKey bool `protobuf:"varint,7,opt,name=has_key,json=hasKey,proto3" json:"has_key,omitempty"`
+	// Limits of the type in the worker's group. The strictest among the connected workers apply. Without `paused`.
+	Limits        *TypeLimits `protobuf:"bytes,8,opt,name=limits,proto3" json:"limits,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TypeRules) Reset() {
+	*x = TypeRules{}
+	mi := &file_ltspb_job_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TypeRules) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TypeRules) ProtoMessage() {}
+
+func (x *TypeRules) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_job_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TypeRules.ProtoReflect.Descriptor instead.
+func (*TypeRules) Descriptor() ([]byte, []int) {
+	return file_ltspb_job_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *TypeRules) GetType() string {
+	if x != nil {
+		return x.Type
+	}
+	return ""
+}
+
+func (x *TypeRules) GetMaxRetryTimes() int32 {
+	if x != nil && x.MaxRetryTimes != nil {
+		return *x.MaxRetryTimes
+	}
+	return 0
+}
+
+func (x *TypeRules) GetRetryPolicy() *RetryPolicy {
+	if x != nil {
+		return x.RetryPolicy
+	}
+	return nil
+}
+
+func (x *TypeRules) GetExecutionTimeout() int64 {
+	if x != nil && x.ExecutionTimeout != nil {
+		return *x.ExecutionTimeout
+	}
+	return 0
+}
+
+func (x *TypeRules) GetOnWorkerLoss() OnWorkerLoss {
+	if x != nil {
+		return x.OnWorkerLoss
+	}
+	return OnWorkerLoss_ON_WORKER_LOSS_UNSPECIFIED
+}
+
+func (x *TypeRules) GetMaxLost() int32 {
+	if x != nil && x.MaxLost != nil {
+		return *x.MaxLost
+	}
+	return 0
+}
+
+func (x *TypeRules) GetHasKey() bool {
+	if x != nil {
+		return x.HasKey
+	}
+	return false
+}
+
+func (x *TypeRules) GetLimits() *TypeLimits {
+	if x != nil {
+		return x.Limits
+	}
+	return nil
+}
+
+// Limits of one job type in a group, over all workers. A type at its limit leaves the slots to the other types.
+type TypeLimits struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Maximum number of attempts that run at the same time, from 1. A run that only waits for its parts does not count.
+	MaxRunning *int32 `protobuf:"varint,1,opt,name=max_running,json=maxRunning,proto3,oneof" json:"max_running,omitempty"`
+	// Maximum number of attempts that start per second, from 0.000001 to 1,000,000.
+	StartsPerSecond *float64 `protobuf:"fixed64,2,opt,name=starts_per_second,json=startsPerSecond,proto3,oneof" json:"starts_per_second,omitempty"`
+	// True while the type is paused: no attempt starts.
+	Paused        *bool `protobuf:"varint,3,opt,name=paused,proto3,oneof" json:"paused,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TypeLimits) Reset() {
+	*x = TypeLimits{}
+	mi := &file_ltspb_job_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TypeLimits) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TypeLimits) ProtoMessage() {}
+
+func (x *TypeLimits) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_job_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TypeLimits.ProtoReflect.Descriptor instead.
+func (*TypeLimits) Descriptor() ([]byte, []int) {
+	return file_ltspb_job_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *TypeLimits) GetMaxRunning() int32 {
+	if x != nil && x.MaxRunning != nil {
+		return *x.MaxRunning
+	}
+	return 0
+}
+
+func (x *TypeLimits) GetStartsPerSecond() float64 {
+	if x != nil && x.StartsPerSecond != nil {
+		return *x.StartsPerSecond
+	}
+	return 0
+}
+
+func (x *TypeLimits) GetPaused() bool {
+	if x != nil && x.Paused != nil {
+		return *x.Paused
+	}
+	return false
+}
+
 // The only worker of a run.
 type WorkerPin struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1603,7 +1781,7 @@ type WorkerPin struct {
 
 func (x *WorkerPin) Reset() {
 	*x = WorkerPin{}
-	mi := &file_ltspb_job_proto_msgTypes[1]
+	mi := &file_ltspb_job_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1615,7 +1793,7 @@ func (x *WorkerPin) String() string {
 func (*WorkerPin) ProtoMessage() {}
 
 func (x *WorkerPin) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_job_proto_msgTypes[1]
+	mi := &file_ltspb_job_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1628,7 +1806,7 @@ func (x *WorkerPin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerPin.ProtoReflect.Descriptor instead.
 func (*WorkerPin) Descriptor() ([]byte, []int) {
-	return file_ltspb_job_proto_rawDescGZIP(), []int{1}
+	return file_ltspb_job_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *WorkerPin) GetNodeId() string {
@@ -1664,7 +1842,7 @@ type StreamSettings struct {
 
 func (x *StreamSettings) Reset() {
 	*x = StreamSettings{}
-	mi := &file_ltspb_job_proto_msgTypes[2]
+	mi := &file_ltspb_job_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1676,7 +1854,7 @@ func (x *StreamSettings) String() string {
 func (*StreamSettings) ProtoMessage() {}
 
 func (x *StreamSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_job_proto_msgTypes[2]
+	mi := &file_ltspb_job_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1689,7 +1867,7 @@ func (x *StreamSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamSettings.ProtoReflect.Descriptor instead.
 func (*StreamSettings) Descriptor() ([]byte, []int) {
-	return file_ltspb_job_proto_rawDescGZIP(), []int{2}
+	return file_ltspb_job_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *StreamSettings) GetThreads() int32 {
@@ -1740,14 +1918,16 @@ type RootRun struct {
 	UnderKey *bool `protobuf:"varint,1000,opt,name=under_key,json=underKey,proto3,oneof" json:"under_key,omitempty"`
 	// Internal. With under_key: number of the runs around this one that have a limit_key. A run with a key adds 1 for its
 	// steps, and for parts that are jobs. If under_key comes without it, the limits of their keys do not apply to them.
-	KeyDepth      *int32 `protobuf:"varint,1001,opt,name=key_depth,json=keyDepth,proto3,oneof" json:"key_depth,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	KeyDepth *int32 `protobuf:"varint,1001,opt,name=key_depth,json=keyDepth,proto3,oneof" json:"key_depth,omitempty"`
+	// Internal. True if the run that has added this one is at-most-once. Written by the JobTracker.
+	UnderAtMostOnce *bool `protobuf:"varint,1002,opt,name=under_at_most_once,json=underAtMostOnce,proto3,oneof" json:"under_at_most_once,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *RootRun) Reset() {
 	*x = RootRun{}
-	mi := &file_ltspb_job_proto_msgTypes[3]
+	mi := &file_ltspb_job_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1759,7 +1939,7 @@ func (x *RootRun) String() string {
 func (*RootRun) ProtoMessage() {}
 
 func (x *RootRun) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_job_proto_msgTypes[3]
+	mi := &file_ltspb_job_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1772,7 +1952,7 @@ func (x *RootRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RootRun.ProtoReflect.Descriptor instead.
 func (*RootRun) Descriptor() ([]byte, []int) {
-	return file_ltspb_job_proto_rawDescGZIP(), []int{3}
+	return file_ltspb_job_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *RootRun) GetTaskId() string {
@@ -1810,6 +1990,13 @@ func (x *RootRun) GetKeyDepth() int32 {
 	return 0
 }
 
+func (x *RootRun) GetUnderAtMostOnce() bool {
+	if x != nil && x.UnderAtMostOnce != nil {
+		return *x.UnderAtMostOnce
+	}
+	return false
+}
+
 // A wait. Its run is WAITING until its signal or decision comes, or until its deadline, which is its due time. Without
 // `signal` and `approval` it is a pause, which succeeds at the deadline.
 type Wait struct {
@@ -1833,7 +2020,7 @@ type Wait struct {
 
 func (x *Wait) Reset() {
 	*x = Wait{}
-	mi := &file_ltspb_job_proto_msgTypes[4]
+	mi := &file_ltspb_job_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1845,7 +2032,7 @@ func (x *Wait) String() string {
 func (*Wait) ProtoMessage() {}
 
 func (x *Wait) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_job_proto_msgTypes[4]
+	mi := &file_ltspb_job_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1858,7 +2045,7 @@ func (x *Wait) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wait.ProtoReflect.Descriptor instead.
 func (*Wait) Descriptor() ([]byte, []int) {
-	return file_ltspb_job_proto_rawDescGZIP(), []int{4}
+	return file_ltspb_job_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Wait) GetTimeout() int64 {
@@ -1918,7 +2105,7 @@ type Workflow struct {
 
 func (x *Workflow) Reset() {
 	*x = Workflow{}
-	mi := &file_ltspb_job_proto_msgTypes[5]
+	mi := &file_ltspb_job_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1930,7 +2117,7 @@ func (x *Workflow) String() string {
 func (*Workflow) ProtoMessage() {}
 
 func (x *Workflow) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_job_proto_msgTypes[5]
+	mi := &file_ltspb_job_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1943,7 +2130,7 @@ func (x *Workflow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Workflow.ProtoReflect.Descriptor instead.
 func (*Workflow) Descriptor() ([]byte, []int) {
-	return file_ltspb_job_proto_rawDescGZIP(), []int{5}
+	return file_ltspb_job_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Workflow) GetSteps() []*Step {
@@ -2016,7 +2203,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_ltspb_job_proto_msgTypes[6]
+	mi := &file_ltspb_job_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2028,7 +2215,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_job_proto_msgTypes[6]
+	mi := &file_ltspb_job_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2041,7 +2228,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_ltspb_job_proto_rawDescGZIP(), []int{6}
+	return file_ltspb_job_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Step) GetName() string {
@@ -2142,7 +2329,7 @@ type ForEach struct {
 
 func (x *ForEach) Reset() {
 	*x = ForEach{}
-	mi := &file_ltspb_job_proto_msgTypes[7]
+	mi := &file_ltspb_job_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2154,7 +2341,7 @@ func (x *ForEach) String() string {
 func (*ForEach) ProtoMessage() {}
 
 func (x *ForEach) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_job_proto_msgTypes[7]
+	mi := &file_ltspb_job_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2167,7 +2354,7 @@ func (x *ForEach) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForEach.ProtoReflect.Descriptor instead.
 func (*ForEach) Descriptor() ([]byte, []int) {
-	return file_ltspb_job_proto_rawDescGZIP(), []int{7}
+	return file_ltspb_job_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ForEach) GetStep() string {
@@ -2220,7 +2407,7 @@ type Edge struct {
 
 func (x *Edge) Reset() {
 	*x = Edge{}
-	mi := &file_ltspb_job_proto_msgTypes[8]
+	mi := &file_ltspb_job_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2232,7 +2419,7 @@ func (x *Edge) String() string {
 func (*Edge) ProtoMessage() {}
 
 func (x *Edge) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_job_proto_msgTypes[8]
+	mi := &file_ltspb_job_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2245,7 +2432,7 @@ func (x *Edge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Edge.ProtoReflect.Descriptor instead.
 func (*Edge) Descriptor() ([]byte, []int) {
-	return file_ltspb_job_proto_rawDescGZIP(), []int{8}
+	return file_ltspb_job_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Edge) GetStep() string {
@@ -2286,7 +2473,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_ltspb_job_proto_msgTypes[9]
+	mi := &file_ltspb_job_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2298,7 +2485,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_job_proto_msgTypes[9]
+	mi := &file_ltspb_job_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2311,7 +2498,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_ltspb_job_proto_rawDescGZIP(), []int{9}
+	return file_ltspb_job_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Condition) GetPath() string {
@@ -2361,7 +2548,7 @@ type Rerun struct {
 
 func (x *Rerun) Reset() {
 	*x = Rerun{}
-	mi := &file_ltspb_job_proto_msgTypes[10]
+	mi := &file_ltspb_job_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2373,7 +2560,7 @@ func (x *Rerun) String() string {
 func (*Rerun) ProtoMessage() {}
 
 func (x *Rerun) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_job_proto_msgTypes[10]
+	mi := &file_ltspb_job_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2386,7 +2573,7 @@ func (x *Rerun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rerun.ProtoReflect.Descriptor instead.
 func (*Rerun) Descriptor() ([]byte, []int) {
-	return file_ltspb_job_proto_rawDescGZIP(), []int{10}
+	return file_ltspb_job_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Rerun) GetFromSteps() []string {
@@ -2462,7 +2649,7 @@ type Script struct {
 
 func (x *Script) Reset() {
 	*x = Script{}
-	mi := &file_ltspb_job_proto_msgTypes[11]
+	mi := &file_ltspb_job_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2474,7 +2661,7 @@ func (x *Script) String() string {
 func (*Script) ProtoMessage() {}
 
 func (x *Script) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_job_proto_msgTypes[11]
+	mi := &file_ltspb_job_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2487,7 +2674,7 @@ func (x *Script) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Script.ProtoReflect.Descriptor instead.
 func (*Script) Descriptor() ([]byte, []int) {
-	return file_ltspb_job_proto_rawDescGZIP(), []int{11}
+	return file_ltspb_job_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Script) GetProgram() string {
@@ -2594,7 +2781,7 @@ type WebCall struct {
 
 func (x *WebCall) Reset() {
 	*x = WebCall{}
-	mi := &file_ltspb_job_proto_msgTypes[12]
+	mi := &file_ltspb_job_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2606,7 +2793,7 @@ func (x *WebCall) String() string {
 func (*WebCall) ProtoMessage() {}
 
 func (x *WebCall) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_job_proto_msgTypes[12]
+	mi := &file_ltspb_job_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2619,7 +2806,7 @@ func (x *WebCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WebCall.ProtoReflect.Descriptor instead.
 func (*WebCall) Descriptor() ([]byte, []int) {
-	return file_ltspb_job_proto_rawDescGZIP(), []int{12}
+	return file_ltspb_job_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *WebCall) GetUrl() string {
@@ -2701,7 +2888,7 @@ type GrpcCall struct {
 
 func (x *GrpcCall) Reset() {
 	*x = GrpcCall{}
-	mi := &file_ltspb_job_proto_msgTypes[13]
+	mi := &file_ltspb_job_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2713,7 +2900,7 @@ func (x *GrpcCall) String() string {
 func (*GrpcCall) ProtoMessage() {}
 
 func (x *GrpcCall) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_job_proto_msgTypes[13]
+	mi := &file_ltspb_job_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2726,7 +2913,7 @@ func (x *GrpcCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrpcCall.ProtoReflect.Descriptor instead.
 func (*GrpcCall) Descriptor() ([]byte, []int) {
-	return file_ltspb_job_proto_rawDescGZIP(), []int{13}
+	return file_ltspb_job_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *GrpcCall) GetAddress() string {
@@ -2806,7 +2993,7 @@ type Sharding struct {
 
 func (x *Sharding) Reset() {
 	*x = Sharding{}
-	mi := &file_ltspb_job_proto_msgTypes[14]
+	mi := &file_ltspb_job_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2818,7 +3005,7 @@ func (x *Sharding) String() string {
 func (*Sharding) ProtoMessage() {}
 
 func (x *Sharding) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_job_proto_msgTypes[14]
+	mi := &file_ltspb_job_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2831,7 +3018,7 @@ func (x *Sharding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sharding.ProtoReflect.Descriptor instead.
 func (*Sharding) Descriptor() ([]byte, []int) {
-	return file_ltspb_job_proto_rawDescGZIP(), []int{14}
+	return file_ltspb_job_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Sharding) GetCount() int32 {
@@ -2905,7 +3092,7 @@ type Shard struct {
 
 func (x *Shard) Reset() {
 	*x = Shard{}
-	mi := &file_ltspb_job_proto_msgTypes[15]
+	mi := &file_ltspb_job_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2917,7 +3104,7 @@ func (x *Shard) String() string {
 func (*Shard) ProtoMessage() {}
 
 func (x *Shard) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_job_proto_msgTypes[15]
+	mi := &file_ltspb_job_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2930,7 +3117,7 @@ func (x *Shard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shard.ProtoReflect.Descriptor instead.
 func (*Shard) Descriptor() ([]byte, []int) {
-	return file_ltspb_job_proto_rawDescGZIP(), []int{15}
+	return file_ltspb_job_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Shard) GetIndex() int32 {
@@ -2985,14 +3172,17 @@ type Parent struct {
 	// Internal. "batch:" and the name of the part's batch, which lists show even without with_jobs: see ReadBatch. Or a
 	// label of the worker library: up to 32 of 0-9 a-f and the dot. The first value is kept. A part that another part
 	// adds gets the origin of that one, and is refused if it sends "0" into a batch. Not set in jobs that are handed out.
-	Origin        string `protobuf:"bytes,1002,opt,name=origin,proto3" json:"origin,omitempty"`
+	Origin string `protobuf:"bytes,1002,opt,name=origin,proto3" json:"origin,omitempty"`
+	// For a part of a batch: it begins only while fewer parts of the batch than this have begun and not ended. Up to
+	// 1,000. Not set in jobs that are handed out or listed.
+	MaxParallel   *int32 `protobuf:"varint,1003,opt,name=max_parallel,json=maxParallel,proto3,oneof" json:"max_parallel,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Parent) Reset() {
 	*x = Parent{}
-	mi := &file_ltspb_job_proto_msgTypes[16]
+	mi := &file_ltspb_job_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3004,7 +3194,7 @@ func (x *Parent) String() string {
 func (*Parent) ProtoMessage() {}
 
 func (x *Parent) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_job_proto_msgTypes[16]
+	mi := &file_ltspb_job_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3017,7 +3207,7 @@ func (x *Parent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parent.ProtoReflect.Descriptor instead.
 func (*Parent) Descriptor() ([]byte, []int) {
-	return file_ltspb_job_proto_rawDescGZIP(), []int{16}
+	return file_ltspb_job_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Parent) GetInstanceId() string {
@@ -3076,6 +3266,13 @@ func (x *Parent) GetOrigin() string {
 	return ""
 }
 
+func (x *Parent) GetMaxParallel() int32 {
+	if x != nil && x.MaxParallel != nil {
+		return *x.MaxParallel
+	}
+	return 0
+}
+
 // Rules for choosing the node of the group that runs a job. Node ids are those of `lts node list`.
 type Placement struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3111,7 +3308,7 @@ type Placement struct {
 
 func (x *Placement) Reset() {
 	*x = Placement{}
-	mi := &file_ltspb_job_proto_msgTypes[17]
+	mi := &file_ltspb_job_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3123,7 +3320,7 @@ func (x *Placement) String() string {
 func (*Placement) ProtoMessage() {}
 
 func (x *Placement) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_job_proto_msgTypes[17]
+	mi := &file_ltspb_job_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3136,7 +3333,7 @@ func (x *Placement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Placement.ProtoReflect.Descriptor instead.
 func (*Placement) Descriptor() ([]byte, []int) {
-	return file_ltspb_job_proto_rawDescGZIP(), []int{17}
+	return file_ltspb_job_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Placement) GetOrder() NodeOrder {
@@ -3225,7 +3422,7 @@ type DataPeriod struct {
 
 func (x *DataPeriod) Reset() {
 	*x = DataPeriod{}
-	mi := &file_ltspb_job_proto_msgTypes[18]
+	mi := &file_ltspb_job_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3237,7 +3434,7 @@ func (x *DataPeriod) String() string {
 func (*DataPeriod) ProtoMessage() {}
 
 func (x *DataPeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_job_proto_msgTypes[18]
+	mi := &file_ltspb_job_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3250,7 +3447,7 @@ func (x *DataPeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataPeriod.ProtoReflect.Descriptor instead.
 func (*DataPeriod) Descriptor() ([]byte, []int) {
-	return file_ltspb_job_proto_rawDescGZIP(), []int{18}
+	return file_ltspb_job_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *DataPeriod) GetUnit() PeriodUnit {
@@ -3311,7 +3508,7 @@ type CalendarUse struct {
 
 func (x *CalendarUse) Reset() {
 	*x = CalendarUse{}
-	mi := &file_ltspb_job_proto_msgTypes[19]
+	mi := &file_ltspb_job_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3323,7 +3520,7 @@ func (x *CalendarUse) String() string {
 func (*CalendarUse) ProtoMessage() {}
 
 func (x *CalendarUse) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_job_proto_msgTypes[19]
+	mi := &file_ltspb_job_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3336,7 +3533,7 @@ func (x *CalendarUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CalendarUse.ProtoReflect.Descriptor instead.
 func (*CalendarUse) Descriptor() ([]byte, []int) {
-	return file_ltspb_job_proto_rawDescGZIP(), []int{19}
+	return file_ltspb_job_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *CalendarUse) GetName() string {
@@ -3379,7 +3576,7 @@ type MisfirePolicy struct {
 
 func (x *MisfirePolicy) Reset() {
 	*x = MisfirePolicy{}
-	mi := &file_ltspb_job_proto_msgTypes[20]
+	mi := &file_ltspb_job_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3391,7 +3588,7 @@ func (x *MisfirePolicy) String() string {
 func (*MisfirePolicy) ProtoMessage() {}
 
 func (x *MisfirePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_job_proto_msgTypes[20]
+	mi := &file_ltspb_job_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3404,7 +3601,7 @@ func (x *MisfirePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MisfirePolicy.ProtoReflect.Descriptor instead.
 func (*MisfirePolicy) Descriptor() ([]byte, []int) {
-	return file_ltspb_job_proto_rawDescGZIP(), []int{20}
+	return file_ltspb_job_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *MisfirePolicy) GetAction() MisfireAction {
@@ -3452,7 +3649,7 @@ type BlockingPolicy struct {
 
 func (x *BlockingPolicy) Reset() {
 	*x = BlockingPolicy{}
-	mi := &file_ltspb_job_proto_msgTypes[21]
+	mi := &file_ltspb_job_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3464,7 +3661,7 @@ func (x *BlockingPolicy) String() string {
 func (*BlockingPolicy) ProtoMessage() {}
 
 func (x *BlockingPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_job_proto_msgTypes[21]
+	mi := &file_ltspb_job_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3477,7 +3674,7 @@ func (x *BlockingPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockingPolicy.ProtoReflect.Descriptor instead.
 func (*BlockingPolicy) Descriptor() ([]byte, []int) {
-	return file_ltspb_job_proto_rawDescGZIP(), []int{21}
+	return file_ltspb_job_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *BlockingPolicy) GetStrategy() BlockingStrategy {
@@ -3510,7 +3707,7 @@ type DailyWindow struct {
 
 func (x *DailyWindow) Reset() {
 	*x = DailyWindow{}
-	mi := &file_ltspb_job_proto_msgTypes[22]
+	mi := &file_ltspb_job_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3522,7 +3719,7 @@ func (x *DailyWindow) String() string {
 func (*DailyWindow) ProtoMessage() {}
 
 func (x *DailyWindow) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_job_proto_msgTypes[22]
+	mi := &file_ltspb_job_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3535,7 +3732,7 @@ func (x *DailyWindow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DailyWindow.ProtoReflect.Descriptor instead.
 func (*DailyWindow) Descriptor() ([]byte, []int) {
-	return file_ltspb_job_proto_rawDescGZIP(), []int{22}
+	return file_ltspb_job_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DailyWindow) GetFrom() string {
@@ -3581,7 +3778,7 @@ type RetryPolicy struct {
 
 func (x *RetryPolicy) Reset() {
 	*x = RetryPolicy{}
-	mi := &file_ltspb_job_proto_msgTypes[23]
+	mi := &file_ltspb_job_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3593,7 +3790,7 @@ func (x *RetryPolicy) String() string {
 func (*RetryPolicy) ProtoMessage() {}
 
 func (x *RetryPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_job_proto_msgTypes[23]
+	mi := &file_ltspb_job_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3606,7 +3803,7 @@ func (x *RetryPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryPolicy.ProtoReflect.Descriptor instead.
 func (*RetryPolicy) Descriptor() ([]byte, []int) {
-	return file_ltspb_job_proto_rawDescGZIP(), []int{23}
+	return file_ltspb_job_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RetryPolicy) GetLaw() RetryLaw {
@@ -3648,7 +3845,7 @@ var File_ltspb_job_proto protoreflect.FileDescriptor
 
 const file_ltspb_job_proto_rawDesc = "" +
 	"\n" +
-	"\x0fltspb/job.proto\x12\x05ltspb\"\x94\x18\n" +
+	"\x0fltspb/job.proto\x12\x05ltspb\"\xc8\x18\n" +
 	"\x03Job\x12\x17\n" +
 	"\atask_id\x18\x01 \x01(\tR\x06taskId\x12\x1d\n" +
 	"\n" +
@@ -3663,16 +3860,16 @@ const file_ltspb_job_proto_rawDesc = "" +
 	"\n" +
 	"ext_params\x18\x06 \x03(\v2\x19.ltspb.Job.ExtParamsEntryR\textParams\x12\x1f\n" +
 	"\bpriority\x18\a \x01(\x05H\x03R\bpriority\x88\x01\x01\x12!\n" +
-	"\ftrigger_time\x18\b \x01(\x03R\vtriggerTime\x12&\n" +
-	"\x0fmax_retry_times\x18\t \x01(\x05R\rmaxRetryTimes\x125\n" +
+	"\ftrigger_time\x18\b \x01(\x03R\vtriggerTime\x12+\n" +
+	"\x0fmax_retry_times\x18\t \x01(\x05H\x04R\rmaxRetryTimes\x88\x01\x01\x125\n" +
 	"\fretry_policy\x18\n" +
 	" \x01(\v2\x12.ltspb.RetryPolicyR\vretryPolicy\x12#\n" +
 	"\rneed_feedback\x18\v \x01(\bR\fneedFeedback\x12*\n" +
 	"\x11submit_node_group\x18\f \x01(\tR\x0fsubmitNodeGroup\x12(\n" +
-	"\x10replace_on_exist\x18\r \x01(\bR\x0ereplaceOnExist\x12+\n" +
-	"\x11execution_timeout\x18\x0e \x01(\x03R\x10executionTimeout\x129\n" +
+	"\x10replace_on_exist\x18\r \x01(\bR\x0ereplaceOnExist\x120\n" +
+	"\x11execution_timeout\x18\x0e \x01(\x03H\x05R\x10executionTimeout\x88\x01\x01\x129\n" +
 	"\x0eon_worker_loss\x18\x0f \x01(\x0e2\x13.ltspb.OnWorkerLossR\fonWorkerLoss\x12\x1e\n" +
-	"\bmax_lost\x18\x10 \x01(\x05H\x04R\amaxLost\x88\x01\x01\x12\x1f\n" +
+	"\bmax_lost\x18\x10 \x01(\x05H\x06R\amaxLost\x88\x01\x01\x12\x1f\n" +
 	"\vinstance_id\x18\x11 \x01(\tR\n" +
 	"instanceId\x12'\n" +
 	"\x0fcron_expression\x18\x12 \x01(\tR\x0ecronExpression\x125\n" +
@@ -3685,7 +3882,7 @@ const file_ltspb_job_proto_rawDesc = "" +
 	"\frepeat_count\x18\x18 \x01(\x05R\vrepeatCount\x122\n" +
 	"\vrepeat_mode\x18\x19 \x01(\x0e2\x11.ltspb.RepeatModeR\n" +
 	"repeatMode\x120\n" +
-	"\x12rely_on_prev_cycle\x18\x1a \x01(\bH\x05R\x0frelyOnPrevCycle\x88\x01\x01\x12;\n" +
+	"\x12rely_on_prev_cycle\x18\x1a \x01(\bH\aR\x0frelyOnPrevCycle\x88\x01\x01\x12;\n" +
 	"\x0emisfire_policy\x18\x1b \x01(\v2\x14.ltspb.MisfirePolicyR\rmisfirePolicy\x12>\n" +
 	"\x0fblocking_policy\x18\x1c \x01(\v2\x15.ltspb.BlockingPolicyR\x0eblockingPolicy\x12\x1d\n" +
 	"\n" +
@@ -3700,7 +3897,7 @@ const file_ltspb_job_proto_rawDesc = "" +
 	"\bsharding\x18\" \x01(\v2\x0f.ltspb.ShardingR\bsharding\x12\"\n" +
 	"\x05shard\x18# \x01(\v2\f.ltspb.ShardR\x05shard\x12\x18\n" +
 	"\arepeats\x18$ \x01(\tR\arepeats\x12&\n" +
-	"\fknown_result\x18% \x01(\tH\x06R\vknownResult\x88\x01\x01\x12.\n" +
+	"\fknown_result\x18% \x01(\tH\bR\vknownResult\x88\x01\x01\x12.\n" +
 	"\x06inputs\x18& \x03(\v2\x16.ltspb.Job.InputsEntryR\x06inputs\x12\"\n" +
 	"\x05rerun\x18' \x01(\v2\f.ltspb.RerunR\x05rerun\x12\x1c\n" +
 	"\tfollowers\x18( \x03(\tR\tfollowers\x12\x1f\n" +
@@ -3711,7 +3908,7 @@ const file_ltspb_job_proto_rawDesc = "" +
 	"\tlimit_key\x18. \x01(\tR\blimitKey\x12!\n" +
 	"\fstart_within\x18/ \x01(\x03R\vstartWithin\x12&\n" +
 	"\x0fignore_on_exist\x18< \x01(\bR\rignoreOnExist\x12,\n" +
-	"\x0fpasses_messages\x18F \x01(\bH\aR\x0epassesMessages\x88\x01\x01\x12$\n" +
+	"\x0fpasses_messages\x18F \x01(\bH\tR\x0epassesMessages\x88\x01\x01\x12$\n" +
 	"\rwhole_payload\x18\xf6\a \x01(\bR\fwholePayload\x12%\n" +
 	"\x0esame_type_only\x18\xf2\a \x01(\bR\fsameTypeOnly\x12'\n" +
 	"\x0fwarn_other_type\x18\xf3\a \x01(\bR\rwarnOtherType\x12!\n" +
@@ -3731,7 +3928,8 @@ const file_ltspb_job_proto_rawDesc = "" +
 	"\fnominal_time\x18\xed\a \x01(\x03R\vnominalTime\x12#\n" +
 	"\x03pin\x18\xee\a \x01(\v2\x10.ltspb.WorkerPinR\x03pin\x12\x17\n" +
 	"\x06sample\x18\xf4\a \x01(\bR\x06sample\x12.\n" +
-	"\x10original_task_id\x18\xf5\a \x01(\tH\bR\x0eoriginalTaskId\x88\x01\x01\x1a<\n" +
+	"\x10original_task_id\x18\xf5\a \x01(\tH\n" +
+	"R\x0eoriginalTaskId\x88\x01\x01\x1a<\n" +
 	"\x0eExtParamsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a9\n" +
@@ -3741,12 +3939,35 @@ const file_ltspb_job_proto_rawDesc = "" +
 	"\r_payload_textB\b\n" +
 	"\x06_delayB\r\n" +
 	"\v_request_idB\v\n" +
-	"\t_priorityB\v\n" +
+	"\t_priorityB\x12\n" +
+	"\x10_max_retry_timesB\x14\n" +
+	"\x12_execution_timeoutB\v\n" +
 	"\t_max_lostB\x15\n" +
 	"\x13_rely_on_prev_cycleB\x0f\n" +
 	"\r_known_resultB\x12\n" +
 	"\x10_passes_messagesB\x13\n" +
-	"\x11_original_task_idJ\x06\b\xe7\a\x10\xe8\a\"C\n" +
+	"\x11_original_task_idJ\x06\b\xe7\a\x10\xe8\a\"\x8b\x03\n" +
+	"\tTypeRules\x12\x12\n" +
+	"\x04type\x18\x01 \x01(\tR\x04type\x12+\n" +
+	"\x0fmax_retry_times\x18\x02 \x01(\x05H\x00R\rmaxRetryTimes\x88\x01\x01\x125\n" +
+	"\fretry_policy\x18\x03 \x01(\v2\x12.ltspb.RetryPolicyR\vretryPolicy\x120\n" +
+	"\x11execution_timeout\x18\x04 \x01(\x03H\x01R\x10executionTimeout\x88\x01\x01\x129\n" +
+	"\x0eon_worker_loss\x18\x05 \x01(\x0e2\x13.ltspb.OnWorkerLossR\fonWorkerLoss\x12\x1e\n" +
+	"\bmax_lost\x18\x06 \x01(\x05H\x02R\amaxLost\x88\x01\x01\x12\x17\n" +
+	"\ahas_key\x18\a \x01(\bR\x06hasKey\x12)\n" +
+	"\x06limits\x18\b \x01(\v2\x11.ltspb.TypeLimitsR\x06limitsB\x12\n" +
+	"\x10_max_retry_timesB\x14\n" +
+	"\x12_execution_timeoutB\v\n" +
+	"\t_max_lost\"\xb1\x01\n" +
+	"\n" +
+	"TypeLimits\x12$\n" +
+	"\vmax_running\x18\x01 \x01(\x05H\x00R\n" +
+	"maxRunning\x88\x01\x01\x12/\n" +
+	"\x11starts_per_second\x18\x02 \x01(\x01H\x01R\x0fstartsPerSecond\x88\x01\x01\x12\x1b\n" +
+	"\x06paused\x18\x03 \x01(\bH\x02R\x06paused\x88\x01\x01B\x0e\n" +
+	"\f_max_runningB\x14\n" +
+	"\x12_starts_per_secondB\t\n" +
+	"\a_paused\"C\n" +
 	"\tWorkerPin\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x1d\n" +
 	"\n" +
@@ -3758,17 +3979,19 @@ const file_ltspb_job_proto_rawDesc = "" +
 	"\x05pause\x18\x03 \x01(\x03H\x00R\x05pause\x88\x01\x01\x12\x18\n" +
 	"\awindows\x18\x04 \x03(\tR\awindows\x12\x1b\n" +
 	"\ttime_zone\x18\x05 \x01(\tR\btimeZoneB\b\n" +
-	"\x06_pause\"\xc9\x01\n" +
+	"\x06_pause\"\x93\x02\n" +
 	"\aRootRun\x12\x17\n" +
 	"\atask_id\x18\x01 \x01(\tR\x06taskId\x12%\n" +
 	"\x0escheduled_time\x18\x02 \x01(\x03R\rscheduledTime\x12\x1c\n" +
 	"\tscheduled\x18\x03 \x01(\bR\tscheduled\x12!\n" +
 	"\tunder_key\x18\xe8\a \x01(\bH\x00R\bunderKey\x88\x01\x01\x12!\n" +
-	"\tkey_depth\x18\xe9\a \x01(\x05H\x01R\bkeyDepth\x88\x01\x01B\f\n" +
+	"\tkey_depth\x18\xe9\a \x01(\x05H\x01R\bkeyDepth\x88\x01\x01\x121\n" +
+	"\x12under_at_most_once\x18\xea\a \x01(\bH\x02R\x0funderAtMostOnce\x88\x01\x01B\f\n" +
 	"\n" +
 	"_under_keyB\f\n" +
 	"\n" +
-	"_key_depth\"\x96\x01\n" +
+	"_key_depthB\x15\n" +
+	"\x13_under_at_most_once\"\x96\x01\n" +
 	"\x04Wait\x12\x18\n" +
 	"\atimeout\x18\x01 \x01(\x03R\atimeout\x12\x16\n" +
 	"\x06signal\x18\x02 \x01(\tR\x06signal\x12\x1a\n" +
@@ -3888,7 +4111,7 @@ const file_ltspb_job_proto_rawDesc = "" +
 	"\x05Shard\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x05R\x05index\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\x05R\x05count\x12\x1c\n" +
-	"\tparameter\x18\x03 \x01(\tR\tparameter\"\xf3\x01\n" +
+	"\tparameter\x18\x03 \x01(\tR\tparameter\"\xad\x02\n" +
 	"\x06Parent\x12\x1f\n" +
 	"\vinstance_id\x18\x01 \x01(\tR\n" +
 	"instanceId\x12#\n" +
@@ -3901,7 +4124,9 @@ const file_ltspb_job_proto_rawDesc = "" +
 	"occurrence\x12 \n" +
 	"\vwait_number\x18\xe9\a \x01(\x05R\n" +
 	"waitNumber\x12\x17\n" +
-	"\x06origin\x18\xea\a \x01(\tR\x06origin\"\xde\x02\n" +
+	"\x06origin\x18\xea\a \x01(\tR\x06origin\x12'\n" +
+	"\fmax_parallel\x18\xeb\a \x01(\x05H\x00R\vmaxParallel\x88\x01\x01B\x0f\n" +
+	"\r_max_parallel\"\xde\x02\n" +
 	"\tPlacement\x12&\n" +
 	"\x05order\x18\x01 \x01(\x0e2\x10.ltspb.NodeOrderR\x05order\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x12\n" +
@@ -4045,7 +4270,7 @@ func file_ltspb_job_proto_rawDescGZIP() []byte {
 }
 
 var file_ltspb_job_proto_enumTypes = make([]protoimpl.EnumInfo, 14)
-var file_ltspb_job_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
+var file_ltspb_job_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
 var file_ltspb_job_proto_goTypes = []any{
 	(FailureAction)(0),     // 0: ltspb.FailureAction
 	(EdgeWhen)(0),          // 1: ltspb.EdgeWhen
@@ -4062,90 +4287,95 @@ var file_ltspb_job_proto_goTypes = []any{
 	(RetryLaw)(0),          // 12: ltspb.RetryLaw
 	(OnWorkerLoss)(0),      // 13: ltspb.OnWorkerLoss
 	(*Job)(nil),            // 14: ltspb.Job
-	(*WorkerPin)(nil),      // 15: ltspb.WorkerPin
-	(*StreamSettings)(nil), // 16: ltspb.StreamSettings
-	(*RootRun)(nil),        // 17: ltspb.RootRun
-	(*Wait)(nil),           // 18: ltspb.Wait
-	(*Workflow)(nil),       // 19: ltspb.Workflow
-	(*Step)(nil),           // 20: ltspb.Step
-	(*ForEach)(nil),        // 21: ltspb.ForEach
-	(*Edge)(nil),           // 22: ltspb.Edge
-	(*Condition)(nil),      // 23: ltspb.Condition
-	(*Rerun)(nil),          // 24: ltspb.Rerun
-	(*Script)(nil),         // 25: ltspb.Script
-	(*WebCall)(nil),        // 26: ltspb.WebCall
-	(*GrpcCall)(nil),       // 27: ltspb.GrpcCall
-	(*Sharding)(nil),       // 28: ltspb.Sharding
-	(*Shard)(nil),          // 29: ltspb.Shard
-	(*Parent)(nil),         // 30: ltspb.Parent
-	(*Placement)(nil),      // 31: ltspb.Placement
-	(*DataPeriod)(nil),     // 32: ltspb.DataPeriod
-	(*CalendarUse)(nil),    // 33: ltspb.CalendarUse
-	(*MisfirePolicy)(nil),  // 34: ltspb.MisfirePolicy
-	(*BlockingPolicy)(nil), // 35: ltspb.BlockingPolicy
-	(*DailyWindow)(nil),    // 36: ltspb.DailyWindow
-	(*RetryPolicy)(nil),    // 37: ltspb.RetryPolicy
-	nil,                    // 38: ltspb.Job.ExtParamsEntry
-	nil,                    // 39: ltspb.Job.InputsEntry
-	nil,                    // 40: ltspb.Rerun.OverruledEntry
-	nil,                    // 41: ltspb.Script.EnvironmentEntry
-	nil,                    // 42: ltspb.Script.ArchiveHeadersEntry
-	nil,                    // 43: ltspb.WebCall.HeadersEntry
-	nil,                    // 44: ltspb.GrpcCall.MetadataEntry
-	nil,                    // 45: ltspb.Placement.ResourcesEntry
+	(*TypeRules)(nil),      // 15: ltspb.TypeRules
+	(*TypeLimits)(nil),     // 16: ltspb.TypeLimits
+	(*WorkerPin)(nil),      // 17: ltspb.WorkerPin
+	(*StreamSettings)(nil), // 18: ltspb.StreamSettings
+	(*RootRun)(nil),        // 19: ltspb.RootRun
+	(*Wait)(nil),           // 20: ltspb.Wait
+	(*Workflow)(nil),       // 21: ltspb.Workflow
+	(*Step)(nil),           // 22: ltspb.Step
+	(*ForEach)(nil),        // 23: ltspb.ForEach
+	(*Edge)(nil),           // 24: ltspb.Edge
+	(*Condition)(nil),      // 25: ltspb.Condition
+	(*Rerun)(nil),          // 26: ltspb.Rerun
+	(*Script)(nil),         // 27: ltspb.Script
+	(*WebCall)(nil),        // 28: ltspb.WebCall
+	(*GrpcCall)(nil),       // 29: ltspb.GrpcCall
+	(*Sharding)(nil),       // 30: ltspb.Sharding
+	(*Shard)(nil),          // 31: ltspb.Shard
+	(*Parent)(nil),         // 32: ltspb.Parent
+	(*Placement)(nil),      // 33: ltspb.Placement
+	(*DataPeriod)(nil),     // 34: ltspb.DataPeriod
+	(*CalendarUse)(nil),    // 35: ltspb.CalendarUse
+	(*MisfirePolicy)(nil),  // 36: ltspb.MisfirePolicy
+	(*BlockingPolicy)(nil), // 37: ltspb.BlockingPolicy
+	(*DailyWindow)(nil),    // 38: ltspb.DailyWindow
+	(*RetryPolicy)(nil),    // 39: ltspb.RetryPolicy
+	nil,                    // 40: ltspb.Job.ExtParamsEntry
+	nil,                    // 41: ltspb.Job.InputsEntry
+	nil,                    // 42: ltspb.Rerun.OverruledEntry
+	nil,                    // 43: ltspb.Script.EnvironmentEntry
+	nil,                    // 44: ltspb.Script.ArchiveHeadersEntry
+	nil,                    // 45: ltspb.WebCall.HeadersEntry
+	nil,                    // 46: ltspb.GrpcCall.MetadataEntry
+	nil,                    // 47: ltspb.Placement.ResourcesEntry
 }
 var file_ltspb_job_proto_depIdxs = []int32{
-	38, // 0: ltspb.Job.ext_params:type_name -> ltspb.Job.ExtParamsEntry
-	37, // 1: ltspb.Job.retry_policy:type_name -> ltspb.RetryPolicy
+	40, // 0: ltspb.Job.ext_params:type_name -> ltspb.Job.ExtParamsEntry
+	39, // 1: ltspb.Job.retry_policy:type_name -> ltspb.RetryPolicy
 	13, // 2: ltspb.Job.on_worker_loss:type_name -> ltspb.OnWorkerLoss
 	6,  // 3: ltspb.Job.cron_dialect:type_name -> ltspb.CronDialect
 	7,  // 4: ltspb.Job.dst_gap:type_name -> ltspb.DstGapPolicy
 	8,  // 5: ltspb.Job.dst_overlap:type_name -> ltspb.DstOverlapPolicy
 	9,  // 6: ltspb.Job.repeat_mode:type_name -> ltspb.RepeatMode
-	34, // 7: ltspb.Job.misfire_policy:type_name -> ltspb.MisfirePolicy
-	35, // 8: ltspb.Job.blocking_policy:type_name -> ltspb.BlockingPolicy
-	36, // 9: ltspb.Job.daily_window:type_name -> ltspb.DailyWindow
-	33, // 10: ltspb.Job.calendar:type_name -> ltspb.CalendarUse
-	32, // 11: ltspb.Job.data_period:type_name -> ltspb.DataPeriod
-	31, // 12: ltspb.Job.placement:type_name -> ltspb.Placement
-	30, // 13: ltspb.Job.parent:type_name -> ltspb.Parent
-	28, // 14: ltspb.Job.sharding:type_name -> ltspb.Sharding
-	29, // 15: ltspb.Job.shard:type_name -> ltspb.Shard
-	39, // 16: ltspb.Job.inputs:type_name -> ltspb.Job.InputsEntry
-	24, // 17: ltspb.Job.rerun:type_name -> ltspb.Rerun
-	16, // 18: ltspb.Job.stream:type_name -> ltspb.StreamSettings
-	25, // 19: ltspb.Job.script:type_name -> ltspb.Script
-	26, // 20: ltspb.Job.web_call:type_name -> ltspb.WebCall
-	27, // 21: ltspb.Job.grpc_call:type_name -> ltspb.GrpcCall
-	19, // 22: ltspb.Job.workflow:type_name -> ltspb.Workflow
-	18, // 23: ltspb.Job.wait:type_name -> ltspb.Wait
-	17, // 24: ltspb.Job.root_run:type_name -> ltspb.RootRun
-	15, // 25: ltspb.Job.pin:type_name -> ltspb.WorkerPin
-	20, // 26: ltspb.Workflow.steps:type_name -> ltspb.Step
-	0,  // 27: ltspb.Workflow.on_failure:type_name -> ltspb.FailureAction
-	14, // 28: ltspb.Step.job:type_name -> ltspb.Job
-	22, // 29: ltspb.Step.after:type_name -> ltspb.Edge
-	21, // 30: ltspb.Step.for_each:type_name -> ltspb.ForEach
-	1,  // 31: ltspb.Edge.when:type_name -> ltspb.EdgeWhen
-	23, // 32: ltspb.Edge.conditions:type_name -> ltspb.Condition
-	40, // 33: ltspb.Rerun.overruled:type_name -> ltspb.Rerun.OverruledEntry
-	41, // 34: ltspb.Script.environment:type_name -> ltspb.Script.EnvironmentEntry
-	42, // 35: ltspb.Script.archive_headers:type_name -> ltspb.Script.ArchiveHeadersEntry
-	43, // 36: ltspb.WebCall.headers:type_name -> ltspb.WebCall.HeadersEntry
-	44, // 37: ltspb.GrpcCall.metadata:type_name -> ltspb.GrpcCall.MetadataEntry
-	2,  // 38: ltspb.Sharding.allocation:type_name -> ltspb.ShardAllocation
-	3,  // 39: ltspb.Placement.order:type_name -> ltspb.NodeOrder
-	45, // 40: ltspb.Placement.resources:type_name -> ltspb.Placement.ResourcesEntry
-	4,  // 41: ltspb.DataPeriod.unit:type_name -> ltspb.PeriodUnit
-	5,  // 42: ltspb.CalendarUse.shift:type_name -> ltspb.CalendarShift
-	10, // 43: ltspb.MisfirePolicy.action:type_name -> ltspb.MisfireAction
-	11, // 44: ltspb.BlockingPolicy.strategy:type_name -> ltspb.BlockingStrategy
-	12, // 45: ltspb.RetryPolicy.law:type_name -> ltspb.RetryLaw
-	46, // [46:46] is the sub-list for method output_type
-	46, // [46:46] is the sub-list for method input_type
-	46, // [46:46] is the sub-list for extension type_name
-	46, // [46:46] is the sub-list for extension extendee
-	0,  // [0:46] is the sub-list for field type_name
+	36, // 7: ltspb.Job.misfire_policy:type_name -> ltspb.MisfirePolicy
+	37, // 8: ltspb.Job.blocking_policy:type_name -> ltspb.BlockingPolicy
+	38, // 9: ltspb.Job.daily_window:type_name -> ltspb.DailyWindow
+	35, // 10: ltspb.Job.calendar:type_name -> ltspb.CalendarUse
+	34, // 11: ltspb.Job.data_period:type_name -> ltspb.DataPeriod
+	33, // 12: ltspb.Job.placement:type_name -> ltspb.Placement
+	32, // 13: ltspb.Job.parent:type_name -> ltspb.Parent
+	30, // 14: ltspb.Job.sharding:type_name -> ltspb.Sharding
+	31, // 15: ltspb.Job.shard:type_name -> ltspb.Shard
+	41, // 16: ltspb.Job.inputs:type_name -> ltspb.Job.InputsEntry
+	26, // 17: ltspb.Job.rerun:type_name -> ltspb.Rerun
+	18, // 18: ltspb.Job.stream:type_name -> ltspb.StreamSettings
+	27, // 19: ltspb.Job.script:type_name -> ltspb.Script
+	28, // 20: ltspb.Job.web_call:type_name -> ltspb.WebCall
+	29, // 21: ltspb.Job.grpc_call:type_name -> ltspb.GrpcCall
+	21, // 22: ltspb.Job.workflow:type_name -> ltspb.Workflow
+	20, // 23: ltspb.Job.wait:type_name -> ltspb.Wait
+	19, // 24: ltspb.Job.root_run:type_name -> ltspb.RootRun
+	17, // 25: ltspb.Job.pin:type_name -> ltspb.WorkerPin
+	39, // 26: ltspb.TypeRules.retry_policy:type_name -> ltspb.RetryPolicy
+	13, // 27: ltspb.TypeRules.on_worker_loss:type_name -> ltspb.OnWorkerLoss
+	16, // 28: ltspb.TypeRules.limits:type_name -> ltspb.TypeLimits
+	22, // 29: ltspb.Workflow.steps:type_name -> ltspb.Step
+	0,  // 30: ltspb.Workflow.on_failure:type_name -> ltspb.FailureAction
+	14, // 31: ltspb.Step.job:type_name -> ltspb.Job
+	24, // 32: ltspb.Step.after:type_name -> ltspb.Edge
+	23, // 33: ltspb.Step.for_each:type_name -> ltspb.ForEach
+	1,  // 34: ltspb.Edge.when:type_name -> ltspb.EdgeWhen
+	25, // 35: ltspb.Edge.conditions:type_name -> ltspb.Condition
+	42, // 36: ltspb.Rerun.overruled:type_name -> ltspb.Rerun.OverruledEntry
+	43, // 37: ltspb.Script.environment:type_name -> ltspb.Script.EnvironmentEntry
+	44, // 38: ltspb.Script.archive_headers:type_name -> ltspb.Script.ArchiveHeadersEntry
+	45, // 39: ltspb.WebCall.headers:type_name -> ltspb.WebCall.HeadersEntry
+	46, // 40: ltspb.GrpcCall.metadata:type_name -> ltspb.GrpcCall.MetadataEntry
+	2,  // 41: ltspb.Sharding.allocation:type_name -> ltspb.ShardAllocation
+	3,  // 42: ltspb.Placement.order:type_name -> ltspb.NodeOrder
+	47, // 43: ltspb.Placement.resources:type_name -> ltspb.Placement.ResourcesEntry
+	4,  // 44: ltspb.DataPeriod.unit:type_name -> ltspb.PeriodUnit
+	5,  // 45: ltspb.CalendarUse.shift:type_name -> ltspb.CalendarShift
+	10, // 46: ltspb.MisfirePolicy.action:type_name -> ltspb.MisfireAction
+	11, // 47: ltspb.BlockingPolicy.strategy:type_name -> ltspb.BlockingStrategy
+	12, // 48: ltspb.RetryPolicy.law:type_name -> ltspb.RetryLaw
+	49, // [49:49] is the sub-list for method output_type
+	49, // [49:49] is the sub-list for method input_type
+	49, // [49:49] is the sub-list for extension type_name
+	49, // [49:49] is the sub-list for extension extendee
+	0,  // [0:49] is the sub-list for field type_name
 }
 
 func init() { file_ltspb_job_proto_init() }
@@ -4154,21 +4384,24 @@ func file_ltspb_job_proto_init() {
 		return
 	}
 	file_ltspb_job_proto_msgTypes[0].OneofWrappers = []any{}
+	file_ltspb_job_proto_msgTypes[1].OneofWrappers = []any{}
 	file_ltspb_job_proto_msgTypes[2].OneofWrappers = []any{}
-	file_ltspb_job_proto_msgTypes[3].OneofWrappers = []any{}
-	file_ltspb_job_proto_msgTypes[6].OneofWrappers = []any{}
-	file_ltspb_job_proto_msgTypes[7].OneofWrappers = []any{}
+	file_ltspb_job_proto_msgTypes[4].OneofWrappers = []any{}
+	file_ltspb_job_proto_msgTypes[5].OneofWrappers = []any{}
+	file_ltspb_job_proto_msgTypes[8].OneofWrappers = []any{}
 	file_ltspb_job_proto_msgTypes[9].OneofWrappers = []any{}
-	file_ltspb_job_proto_msgTypes[14].OneofWrappers = []any{}
+	file_ltspb_job_proto_msgTypes[11].OneofWrappers = []any{}
+	file_ltspb_job_proto_msgTypes[16].OneofWrappers = []any{}
 	file_ltspb_job_proto_msgTypes[18].OneofWrappers = []any{}
 	file_ltspb_job_proto_msgTypes[20].OneofWrappers = []any{}
+	file_ltspb_job_proto_msgTypes[22].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ltspb_job_proto_rawDesc), len(file_ltspb_job_proto_rawDesc)),
 			NumEnums:      14,
-			NumMessages:   32,
+			NumMessages:   34,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

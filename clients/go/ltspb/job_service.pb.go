@@ -297,8 +297,8 @@ type ReadBatchRequest struct {
 	Joined int32 `protobuf:"varint,5,opt,name=joined,proto3" json:"joined,omitempty"`
 	// next_page_token of the previous reply. Empty asks whether the batch has ended.
 	PageToken string `protobuf:"bytes,6,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
-	// Maximum number of parts of the batch that have not ended, up to 1,000. 0 means no limit. The worker keeps it for
-	// the parts that it gives, and the JobTracker for those that it takes over from earlier runs.
+	// Maximum number of parts of the batch that have begun and not ended, up to 1,000. 0 means no limit. Give the same
+	// number in `Parent.max_parallel` of each part.
 	MaxParallel int32 `protobuf:"varint,7,opt,name=max_parallel,json=maxParallel,proto3" json:"max_parallel,omitempty"`
 	// True if the worker has further parts. The call then asks only for `room`. Needs max_parallel.
 	HasMore bool `protobuf:"varint,8,opt,name=has_more,json=hasMore,proto3" json:"has_more,omitempty"`

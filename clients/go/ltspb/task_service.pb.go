@@ -122,6 +122,9 @@ type TakeTasksRequest struct {
 	KeptEndings bool `protobuf:"varint,15,opt,name=kept_endings,json=keptEndings,proto3" json:"kept_endings,omitempty"`
 	// True if the caller runs durable jobs, with RecordSteps. Other callers get no runs with many durable steps.
 	JournalChunks bool `protobuf:"varint,16,opt,name=journal_chunks,json=journalChunks,proto3" json:"journal_chunks,omitempty"`
+	// Rules and limits of the caller's types, the same in each call. List also those without any, so that a rule which the
+	// code has dropped no longer applies.
+	TypeRules     []*TypeRules `protobuf:"bytes,17,rep,name=type_rules,json=typeRules,proto3" json:"type_rules,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -266,6 +269,13 @@ func (x *TakeTasksRequest) GetJournalChunks() bool {
 		return x.JournalChunks
 	}
 	return false
+}
+
+func (x *TakeTasksRequest) GetTypeRules() []*TypeRules {
+	if x != nil {
+		return x.TypeRules
+	}
+	return nil
 }
 
 // A sign of life of one attempt.
@@ -960,7 +970,7 @@ var File_ltspb_task_service_proto protoreflect.FileDescriptor
 
 const file_ltspb_task_service_proto_rawDesc = "" +
 	"\n" +
-	"\x18ltspb/task_service.proto\x12\x05ltspb\x1a\x14ltspb/instance.proto\x1a\x1altspb/worker_service.proto\"\xa8\x04\n" +
+	"\x18ltspb/task_service.proto\x12\x05ltspb\x1a\x14ltspb/instance.proto\x1a\x0fltspb/job.proto\x1a\x1altspb/worker_service.proto\"\xd9\x04\n" +
 	"\x10TakeTasksRequest\x12\x1d\n" +
 	"\n" +
 	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12\x17\n" +
@@ -980,7 +990,9 @@ const file_ltspb_task_service_proto_rawDesc = "" +
 	"\n" +
 	"process_id\x18\x0e \x01(\tR\tprocessId\x12!\n" +
 	"\fkept_endings\x18\x0f \x01(\bR\vkeptEndings\x12%\n" +
-	"\x0ejournal_chunks\x18\x10 \x01(\bR\rjournalChunks\x1a<\n" +
+	"\x0ejournal_chunks\x18\x10 \x01(\bR\rjournalChunks\x12/\n" +
+	"\n" +
+	"type_rules\x18\x11 \x03(\v2\x10.ltspb.TypeRulesR\ttypeRules\x1a<\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
@@ -1084,31 +1096,33 @@ var file_ltspb_task_service_proto_goTypes = []any{
 	(*LeaveGroupRequest)(nil),     // 8: ltspb.LeaveGroupRequest
 	(*LeaveGroupResponse)(nil),    // 9: ltspb.LeaveGroupResponse
 	nil,                           // 10: ltspb.TakeTasksRequest.ResourcesEntry
-	(*LogLine)(nil),               // 11: ltspb.LogLine
-	(AttemptOutcome)(0),           // 12: ltspb.AttemptOutcome
-	(EndCause)(0),                 // 13: ltspb.EndCause
-	(*Task)(nil),                  // 14: ltspb.Task
+	(*TypeRules)(nil),             // 11: ltspb.TypeRules
+	(*LogLine)(nil),               // 12: ltspb.LogLine
+	(AttemptOutcome)(0),           // 13: ltspb.AttemptOutcome
+	(EndCause)(0),                 // 14: ltspb.EndCause
+	(*Task)(nil),                  // 15: ltspb.Task
 }
 var file_ltspb_task_service_proto_depIdxs = []int32{
 	10, // 0: ltspb.TakeTasksRequest.resources:type_name -> ltspb.TakeTasksRequest.ResourcesEntry
-	11, // 1: ltspb.ExtendTaskRequest.logs:type_name -> ltspb.LogLine
-	12, // 2: ltspb.EndTaskRequest.outcome:type_name -> ltspb.AttemptOutcome
-	11, // 3: ltspb.EndTaskRequest.logs:type_name -> ltspb.LogLine
-	13, // 4: ltspb.EndTaskRequest.end_cause:type_name -> ltspb.EndCause
-	1,  // 5: ltspb.ExchangeTasksRequest.poll:type_name -> ltspb.TakeTasksRequest
-	3,  // 6: ltspb.ExchangeTasksRequest.ends:type_name -> ltspb.EndTaskRequest
-	2,  // 7: ltspb.ExchangeTasksRequest.extends:type_name -> ltspb.ExtendTaskRequest
-	14, // 8: ltspb.ExchangeTasksResponse.tasks:type_name -> ltspb.Task
-	6,  // 9: ltspb.ExchangeTasksResponse.ends:type_name -> ltspb.ExchangeAnswer
-	6,  // 10: ltspb.ExchangeTasksResponse.extends:type_name -> ltspb.ExchangeAnswer
-	7,  // 11: ltspb.ExchangeTasksResponse.poll_error:type_name -> ltspb.ExchangeError
-	7,  // 12: ltspb.ExchangeAnswer.error:type_name -> ltspb.ExchangeError
-	0,  // 13: ltspb.ExchangeAnswer.stop:type_name -> ltspb.StopReason
-	14, // [14:14] is the sub-list for method output_type
-	14, // [14:14] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	11, // 1: ltspb.TakeTasksRequest.type_rules:type_name -> ltspb.TypeRules
+	12, // 2: ltspb.ExtendTaskRequest.logs:type_name -> ltspb.LogLine
+	13, // 3: ltspb.EndTaskRequest.outcome:type_name -> ltspb.AttemptOutcome
+	12, // 4: ltspb.EndTaskRequest.logs:type_name -> ltspb.LogLine
+	14, // 5: ltspb.EndTaskRequest.end_cause:type_name -> ltspb.EndCause
+	1,  // 6: ltspb.ExchangeTasksRequest.poll:type_name -> ltspb.TakeTasksRequest
+	3,  // 7: ltspb.ExchangeTasksRequest.ends:type_name -> ltspb.EndTaskRequest
+	2,  // 8: ltspb.ExchangeTasksRequest.extends:type_name -> ltspb.ExtendTaskRequest
+	15, // 9: ltspb.ExchangeTasksResponse.tasks:type_name -> ltspb.Task
+	6,  // 10: ltspb.ExchangeTasksResponse.ends:type_name -> ltspb.ExchangeAnswer
+	6,  // 11: ltspb.ExchangeTasksResponse.extends:type_name -> ltspb.ExchangeAnswer
+	7,  // 12: ltspb.ExchangeTasksResponse.poll_error:type_name -> ltspb.ExchangeError
+	7,  // 13: ltspb.ExchangeAnswer.error:type_name -> ltspb.ExchangeError
+	0,  // 14: ltspb.ExchangeAnswer.stop:type_name -> ltspb.StopReason
+	15, // [15:15] is the sub-list for method output_type
+	15, // [15:15] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_ltspb_task_service_proto_init() }
@@ -1117,6 +1131,7 @@ func file_ltspb_task_service_proto_init() {
 		return
 	}
 	file_ltspb_instance_proto_init()
+	file_ltspb_job_proto_init()
 	file_ltspb_worker_service_proto_init()
 	file_ltspb_task_service_proto_msgTypes[0].OneofWrappers = []any{}
 	file_ltspb_task_service_proto_msgTypes[2].OneofWrappers = []any{}

@@ -32,7 +32,7 @@ type Task struct {
 	Partition int32 `protobuf:"varint,3,opt,name=partition,proto3" json:"partition,omitempty"`
 	// Epoch of the owner that sends the task. Can be higher when the same attempt is sent again.
 	Epoch int64 `protobuf:"varint,4,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	// The job as it was submitted.
+	// The job as it was submitted, with the rules that it has from its type or its run.
 	Job *Job `protobuf:"bytes,5,opt,name=job,proto3" json:"job,omitempty"`
 	// Time at which the instance was first due, without retries, in milliseconds since 1970 UTC. For a run of a schedule,
 	// its scheduled time. For a step, shard or part that is not itself a workflow, that of the outermost run. Together

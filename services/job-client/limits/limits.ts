@@ -2,9 +2,9 @@ import type { GroupLimits__Output } from '../../../shared/grpc/generated/lts/v1/
 import type { KeyLimits__Output } from '../../../shared/grpc/generated/lts/v1/KeyLimits.ts';
 import type { ListKeysRequest } from '../../../shared/grpc/generated/lts/v1/ListKeysRequest.ts';
 import type { ListKeysResponse__Output } from '../../../shared/grpc/generated/lts/v1/ListKeysResponse.ts';
-import { type FieldCheck, flag, type Values } from '../../../shared/job/field-checks.ts';
+import { type FieldCheck, flag, message, type Values } from '../../../shared/job/field-checks.ts';
 import { groupCheck, limitKeyCheck, requiredKeyCheck } from '../../../shared/job/job-names.ts';
-import { groupLimitChecks, keyLimitChecks, noLimit } from '../../../shared/job/limit-fields.ts';
+import { groupLimitChecks, keyLimitChecks, noLimit, typeLimitChecks } from '../../../shared/job/limit-fields.ts';
 import { type CallDeps, callOwner } from '../discover/call-owner.ts';
 import { checkRequest } from '../jobs/check-requests.ts';
 
@@ -32,6 +32,18 @@ export interface GroupLimitChange {
   /** The same for failed runs. */
   keep_failed_for?: number | null | undefined;
   /** Starts no job of the group. */
+  paused?: boolean | undefined;
+  /** Changes to the limits of job types, by type. */
+  types?: Record<string, TypeLimitChange> | undefined;
+}
+
+/** Changes to the limits of a job type. An omitted field keeps its value, and null returns to that of the code. */
+export interface TypeLimitChange {
+  /** Maximum number of simultaneous attempts, over all workers. */
+  max_running?: number | null | undefined;
+  /** Maximum number of attempts that start per second. */
+  starts_per_second?: number | null | undefined;
+  /** Starts no job of the type. */
   paused?: boolean | undefined;
 }
 
@@ -64,7 +76,7 @@ const filterChecks: Record<keyof ListKeysRequest, FieldCheck> = {
 };
 
 /**
- * Sets and reads the limits of groups and keys. Changes need the role `operate`. All methods throw LtsError:
+ * Sets and reads the limits of groups, types and keys. Changes need the role `operate`. All methods throw LtsError:
  * INVALID_ARGUMENT, NOT_PERMITTED, NO_TRACKER.
  */
 export class Limits {
@@ -78,13 +90,14 @@ export class Limits {
     this.#requireOpen = requireOpen;
   }
 
-  /** Changes limits of a group, and returns all of them. */
+  /** Changes limits of a group or of its types, and returns all of them. */
   async setGroup(change: GroupLimitChange): Promise<GroupLimits__Output> {
     this.#requireOpen();
-    const { node_group: group, ...limits } = checkChange(change, groupLimitChecks, {});
+    const { node_group: group, ...limits } = checkChange(change, groupLimitChecks, { types: typesCheck });
     const request = { node_group: group as string, limits };
     const answer = await callOwner(this.#deps, 'AdminService/SetGroupLimits', request, this.#timeoutMs);
-    return answer.limits ?? {};
+    if (answer.warning) this.#deps.warn?.(answer.warning);
+    return answer.limits ?? { types: {} };
   }
 
   /** Changes the own limits of a key, and returns all of them. */
@@ -105,11 +118,22 @@ export class Limits {
   }
 }
 
-/** Checks a change, and writes the removal of a number as the contract does. */
 function checkChange(change: object, limits: Record<string, FieldCheck>, more: Record<string, FieldCheck>): Values {
   const checked = checkRequest(change, { node_group: groupCheck, ...more, ...limits });
   groupCheck(checked['node_group'], 'node_group');
-  for (const [name, check] of Object.entries(limits))
-    if (check !== flag && (change as Values)[name] === null) checked[name] = noLimit;
-  return checked;
+  return { ...checked, ...removalsIn(change, limits) };
+}
+
+function typesCheck(types: unknown, field: string): Values {
+  const changes = Object.entries(types as Record<string, object>).map(([type, change]) => [
+    type,
+    { ...(message(typeLimitChecks)(change, `${field}.${type}`) as Values), ...removalsIn(change, typeLimitChecks) },
+  ]);
+  return Object.fromEntries(changes) as Values;
+}
+
+/** Returns the numbers that a change removes, as the contract writes that. */
+function removalsIn(change: object, limits: Record<string, FieldCheck>): Values {
+  const removed = Object.keys(limits).filter((name) => limits[name] !== flag && (change as Values)[name] === null);
+  return Object.fromEntries(removed.map((name) => [name, noLimit]));
 }

@@ -43,6 +43,7 @@ const queue = (node_group: string, more: Partial<Queue__Output> = {}): Queue__Ou
   waiting: 0,
   held_by_key: 0,
   has_keys: false,
+  declared_limits: {},
   ready: 0,
   executing: 0,
   oldest_ready_at: 0,

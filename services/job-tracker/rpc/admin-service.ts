@@ -19,6 +19,7 @@ import type { AuditTrail } from '../access/audit/audit-trail.ts';
 import type { RevokedTokens } from '../access/audit/revoked-tokens.ts';
 import type { SharedCoordinators } from '../features/shards/shared-coordinators.ts';
 import type { FeedbackDelivery } from '../core/feedback/feedback-delivery.ts';
+import { setGroupLimits } from '../operations/status/limits/set-group-limits.ts';
 import type { LimitSetting } from '../operations/status/limit-setting.ts';
 import type { NodeDrain } from '../cluster/node-drain.ts';
 import type { ClientMasters } from '../core/feedback/client-masters.ts';
@@ -30,7 +31,7 @@ import { textLimit } from '../core/reads/fit-texts.ts';
 import { fittingWorkers } from '../core/reads/fitting-workers.ts';
 import type { GatewayList } from '../operations/status/nodes/gateway-list.ts';
 import { toAttempt } from '../core/reads/instance-views.ts';
-import { pauseEndOf, toKeyLimitChange, toKeyLimits, toLimitChange } from '../core/reads/limit-views.ts';
+import { toKeyLimitChange, toKeyLimits } from '../core/reads/limit-views.ts';
 import { listFeedback } from '../operations/status/list-feedback.ts';
 import { listInstances } from '../operations/status/list-instances.ts';
 import { listKeys } from '../operations/status/limits/list-keys.ts';
@@ -81,10 +82,7 @@ export function adminService(handlers: Handlers, deps: AdminDeps): Record<string
       queues: await listQueues(deps, request),
       missing: missing(),
     }),
-    SetGroupLimits: async (request) => ({
-      limits: await limits.set(request.node_group, toLimitChange(request, deps.clock.now()), request.expected_limits),
-      ...pauseEndOf(deps.groups.groups.get(request.node_group)),
-    }),
+    SetGroupLimits: (request) => setGroupLimits(deps, request),
     SetKeyLimits: async (request) => {
       const own = await limits.setKey(
         request.node_group,

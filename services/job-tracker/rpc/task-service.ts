@@ -19,6 +19,7 @@ import {
   partitionOf,
 } from '../core/complete/polled-attempts.ts';
 import { reportedOutcomes } from '../core/complete/reported-end.ts';
+import { checkTypeRules } from '../core/dispatch/declared-types.ts';
 import type { PollingWorkers, PollRequest } from '../core/dispatch/polling/polling-workers.ts';
 import type { RawTask } from '../core/dispatch/worker-session.ts';
 import type { Ownership } from '../core/ownership/ownership.ts';
@@ -97,6 +98,7 @@ function checkPoll(request: TakeTasksRequest__Output): PollRequest {
   // A caller that took any type would also get scripts and waits, and report them as done.
   if (types.length === 0) refuse('types', types, 'name the job types that this worker runs');
   texts(1_000)(types, 'types');
+  checkTypeRules(poll.type_rules, types);
   texts(100)(poll.tags, 'tags');
   resourcesCheck(poll.resources, 'resources');
   for (const name of ['release', 'host', 'version'] as const) shortText(poll[name], name);

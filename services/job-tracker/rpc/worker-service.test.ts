@@ -44,6 +44,7 @@ function setUp(): { clock: VirtualClock; lines: string[]; hello: (incarnation: s
         cut_types: [],
         tags: [],
         resources: {},
+        type_rules: [],
         predecessors: [],
         work_threads: 1,
       },

@@ -20,6 +20,7 @@ import type { SharedCoordinators } from '../features/shards/shared-coordinators.
 import type { RunParts } from '../core/complete/run-parts.ts';
 import type { ResultIntake } from '../core/complete/take-results.ts';
 import type { Worker } from '../core/dispatch/worker.ts';
+import { checkTypeRules } from '../core/dispatch/declared-types.ts';
 import type { Dispatcher } from '../core/dispatch/dispatcher.ts';
 import type { Releases } from '../operations/statistics/releases.ts';
 import type { WorkerDirectory } from '../core/dispatch/worker-directory.ts';
@@ -252,9 +253,10 @@ function badFrame(message: string): LtsError {
   return new LtsError('BAD_FRAME', message);
 }
 
-function checkOffer({ resources }: Hello__Output): void {
+function checkOffer({ resources, types, type_rules: declarations }: Hello__Output): void {
   try {
     resourcesCheck(resources, 'hello.resources');
+    checkTypeRules(declarations, types);
   } catch (error) {
     throw badFrame(messageOf(error));
   }

@@ -8,7 +8,7 @@ export interface GroupLimits {
   maxRunning?: number | undefined;
   /** Maximum rate of starts. It may be a fraction. */
   startsPerSecond?: number | undefined;
-  /** Time for which the rates of the group and of its keys save unused starts. Default: a second. */
+  /** Time for which the rates of the group, its types and its keys save unused starts. Default: a second. */
   burstMs?: number | undefined;
   /** Time at which the owner ends the pause. Undefined for an operator's pause without an end; see also `adoptionPause`. */
   pausedUntil?: number | undefined;
@@ -18,7 +18,19 @@ export interface GroupLimits {
   keepMs?: number | undefined;
   /** The same for failures; see common/kept-runs.ts. */
   keepFailedMs?: number | undefined;
+  /** The limits that operators have set for job types, sorted by type. Those of the code come with its workers. */
+  types?: readonly (readonly [type: string, limits: TypeLimits])[] | undefined;
 }
+
+/** Limits of a job type within a group. */
+export interface TypeLimits {
+  maxRunning?: number | undefined;
+  startsPerSecond?: number | undefined;
+  isPaused?: true | undefined;
+}
+
+/** A change of the limits of a type. Null removes a limit, and omitted ones stay. */
+export type TypeLimitChange = { [name in keyof TypeLimits]?: NonNullable<TypeLimits[name]> | null };
 
 /** The `burstMs` of evenly spaced starts. Starts are committed every 10 ms at most, and a shorter one would lower high rates. */
 export const evenBurstMs = 20;
@@ -74,8 +86,9 @@ export interface LimitOutcome {
 }
 
 /** A change of limits. Null removes a limit, and omitted ones stay. */
-export type LimitChange = { [name in keyof GroupLimits]?: number | null } & {
+export type LimitChange = { [name in Exclude<keyof GroupLimits, 'types'>]?: number | null } & {
   isPaused?: boolean;
+  types?: ReadonlyMap<string, TypeLimitChange>;
   /** The change of the limits for each key. */
   keys?: KeyLimitChange;
 };

@@ -1,5 +1,6 @@
 import type { GroupLimits } from './group-limits.ts';
 import type { RetryLaw } from '../../../shared/job/ends/retry-delay.ts';
+import type { JobRules } from '../../../shared/job/type-rules.ts';
 import type { KeyLimits } from './key-store.ts';
 import type { PlacementRule } from './placement-rule.ts';
 import type { Marks } from './run-marks.ts';
@@ -31,7 +32,7 @@ export interface ReadyDemands {
   more: boolean;
 }
 
-/** Settings of an instance that decide what happens after an attempt. Fixed at admission, except for `marks`. */
+/** Settings of an instance that decide what happens after an attempt. Fixed at its first start, except for `marks`. */
 export interface RunPolicy {
   maxRetryTimes: number;
   /** Timeout of an attempt in milliseconds. 0 means no limit. */
@@ -40,6 +41,12 @@ export interface RunPolicy {
   failOnLoss: boolean;
   /** Delays of retries. Undefined means a fixed delay of 30 s. */
   retry?: RetryLaw | undefined;
+  /** The rules that its type may give, as bits of `openRules`. Undefined if it was stored before types had rules. */
+  open?: number | undefined;
+  /** The rules that it has from its type. The members above include them. */
+  fromType?: JobRules | undefined;
+  /** Whether it is at-most-once only because the run that has added it is. */
+  inheritsAtMostOnce?: true | undefined;
   /** The placement rule of its job. Choose a worker by `ruleFor`, which adds what the marks demand. */
   placement?: PlacementRule | undefined;
   /** Undefined if the run has none. Change them with `withMarks`. */
@@ -54,6 +61,8 @@ export interface RunPolicy {
   waitNumber?: number | undefined;
   /** For a part: `Parent.origin`. */
   origin?: string | undefined;
+  /** For a part of a batch: `Parent.max_parallel`. */
+  maxParallel?: number | undefined;
   /** For a step with steps of its own: the priority of the workflow around it that is no step, or has a priority. */
   basePriority?: number | undefined;
   /** Whether its steps are the items of a `for_each`. */

@@ -160,7 +160,7 @@ export interface FireRun {
   runState?: RunState | undefined;
   /** Replaces the schedule's job for this run. */
   job?: Buffer | undefined;
-  /** Replaces the schedule's policy for this run. It has a placement, and the same key. */
+  /** Replaces the schedule's policy for this run. It has the same key. */
   policy?: RunPolicy | undefined;
 }
 

@@ -7,7 +7,7 @@ import type { AttemptOutcome, InstanceState } from './instance-state.ts';
 import type { KeyQueries } from './key-store.ts';
 import type { FeedbackRow, StoredLogRow } from './log-and-feedback-rows.ts';
 import type { ReadyKey } from './queue-rows.ts';
-import type { Inherited } from './queue-rows.ts';
+import type { Inherited, RunPolicy } from './queue-rows.ts';
 import type { RequestRow } from './request-store.ts';
 import type { RunState } from './run-state-store.ts';
 import type { ScheduleQueries } from './schedule-store.ts';
@@ -129,7 +129,10 @@ export interface IdPage {
 }
 
 /** The facts of a part that batches and the review of a rerun need. */
-export interface PartOutline extends Pick<InstanceRow, 'seq' | 'id' | 'taskId' | 'parent' | 'type' | 'origin'> {
+export interface PartOutline extends Pick<
+  InstanceRow,
+  'seq' | 'id' | 'taskId' | 'parent' | 'type' | 'origin' | 'maxParallel'
+> {
   /** Undefined if it has not ended. */
   finalState: InstanceState | undefined;
   isAtMostOnce: boolean;
@@ -203,7 +206,10 @@ export interface InstanceRow {
   origin?: string | undefined;
   waitNumber?: number | undefined;
   occurrence?: number | undefined;
+  maxParallel?: number | undefined;
   inherited?: Inherited | undefined;
+  fromType?: RunPolicy['fromType'];
+  inheritsAtMostOnce?: true | undefined;
   createdAt: number;
   dueAt: number;
   /** Scheduled time of a run. 0 if it belongs to no schedule. */

@@ -97,6 +97,8 @@ export interface Start {
   at: number;
   /** Whether the outcome must contain the job's bytes. */
   wantJob: boolean;
+  /** Replaces the policy of a run at its first start. Only the rules from its type may differ. */
+  policy?: RunPolicy | undefined;
 }
 
 /** Step 5: ends an attempt. Takes effect only while that attempt is the current one. */

@@ -15,6 +15,8 @@ import { checkPartName } from '../../../shared/job/names/name-rule.ts';
 export interface PartPlace {
   waitNumber: number;
   origin: string;
+  /** The limit of its batch. 0 means none. */
+  maxParallel?: number;
 }
 
 /** Checks and encodes the parts of one attempt. */
@@ -51,7 +53,6 @@ export class PartEncoder {
         'node_group',
         `the node_group ${group} does not apply to this part, which runs in ${nodeGroup}; make it with type.part(name, payload), or give it as_job: true`,
       );
-    this.#warnOfWorkerLoss(part);
     this.hasNames ||= !('shard' in part);
     const bytes = encodeJob(checkPartJob({ ...part, task_id: name, node_group: nodeGroup }));
     return { name, bytes: Buffer.concat([bytes, this.#parentFields(place)]) };
@@ -62,7 +63,6 @@ export class PartEncoder {
     const { name } = part;
     requireName(name);
     const { nodeGroup } = this.#owner;
-    this.#warnOfWorkerLoss(part);
     const job = checkedJobOf(part, nodeGroup);
     this.hasNames = true;
     const stored = isElsewhere(part, nodeGroup) ? proxyOf(partStepName, job) : job;
@@ -70,33 +70,30 @@ export class PartEncoder {
     return { name, bytes: Buffer.concat([bytes, this.#parentFields(place, true)]) };
   }
 
-  #warnOfWorkerLoss(part: Pick<NamedPart, 'on_worker_loss'>): void {
-    if (this.#owner.isAtMostOnce && !part.on_worker_loss)
-      this.#warnOnce(
-        'on_worker_loss',
-        'on_worker_loss FAIL of a run does not apply to its parts; give each part FAIL or REQUEUE',
-      );
-  }
-
   #warnOnce(field: string, text: string): void {
     if (!this.#warnedFields.has(field)) this.#owner.warn(text);
     this.#warnedFields.add(field);
   }
 
-  #parentFields({ waitNumber, origin }: PartPlace, isJob = false): Buffer {
+  #parentFields({ waitNumber, origin, maxParallel = 0 }: PartPlace, isJob = false): Buffer {
     const { instanceId, fencingToken, repeats, period, trace } = this.#owner;
     const last = this.#parent;
-    const isSamePlace = last?.waitNumber === waitNumber && last.origin === origin;
+    const isSamePlace = last?.waitNumber === waitNumber && last.origin === origin && last.maxParallel === maxParallel;
     if (isSamePlace && last.isJob === isJob) return last.bytes;
     const root = isJob ? rootForJobs(this.#owner.root, this.#owner.limitKey) : rootForPlainParts(this.#owner.root);
-    const parent = { instance_id: instanceId, fencing_token: fencingToken, wait_number: waitNumber };
+    const parent = {
+      instance_id: instanceId,
+      fencing_token: fencingToken,
+      wait_number: waitNumber,
+      ...(maxParallel > 0 && { max_parallel: maxParallel }),
+    };
     const bytes = Buffer.concat([
       encodeJob({ root_run: root, ...(period && { data_period: period }), ...traceFields(trace) }),
       encodeJob({
         parent: { ...parent, ...(repeats && { repeats }), ...(origin && { origin }), ...(isJob && { step: true }) },
       }),
     ]);
-    this.#parent = { isJob, waitNumber, origin, bytes };
+    this.#parent = { isJob, waitNumber, origin, maxParallel, bytes };
     return bytes;
   }
 }

@@ -1,6 +1,6 @@
 /*
- * `max_parallel` of a batch. The worker gives parts in turns, each as large as the room that the JobTracker reports. That
- * counts the stored parts, so the limit also holds for an attempt that follows a lost worker.
+ * Paces the parts of a batch with `max_parallel`, which the JobTracker enforces. The worker gives them in turns, each as
+ * large as the room that the JobTracker reports.
  */
 import { maxParallelParts } from '../../../shared/workflow/batches.ts';
 import type { NamedPart } from '../run/runner.ts';

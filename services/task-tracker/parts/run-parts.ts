@@ -151,7 +151,11 @@ export class RunParts {
     onJoined: (id: string) => void,
   ): Promise<void> {
     this.#noteAdding();
-    const place = { waitNumber: this.#encoder.waitNumber++, origin: originOfBatch(batch) };
+    const place = {
+      waitNumber: this.#encoder.waitNumber++,
+      origin: originOfBatch(batch),
+      maxParallel: window.maxParallel,
+    };
     const partOf = (part: NamedPart): Part =>
       isGivenAsJob(part) ? this.#encoder.encodeJobPart(part, place) : this.#encoder.encode(part, place);
     checkPartNames(parts);

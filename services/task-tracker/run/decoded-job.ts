@@ -46,11 +46,11 @@ export class DecodedJob implements RunnerJob {
   }
 
   get maxRetryTimes(): number {
-    return this.#job.max_retry_times;
+    return this.#job.max_retry_times ?? 0;
   }
 
   get executionTimeoutMs(): number {
-    return this.#job.execution_timeout;
+    return this.#job.execution_timeout ?? 0;
   }
 
   get limitKey(): string | undefined {

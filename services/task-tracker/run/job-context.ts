@@ -60,11 +60,6 @@ export class JobContext implements RunnerContext {
     return this.#unwatched;
   }
 
-  /** Called by a typed runner whose type declares retries. */
-  noteDeclaredRetries(count: number): void {
-    this.#run.declaredRetries = count;
-  }
-
   get job(): RunnerJob {
     return this.#run.job;
   }

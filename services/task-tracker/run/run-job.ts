@@ -181,7 +181,6 @@ function onThrown(run: Run, error: unknown, deps: RunJobDeps): void {
 
 /** Reports the end, after the saves that the runner has not awaited. The next attempt, or a retry, must get their value. */
 function report(run: Run, deps: RunJobDeps): void {
-  if (run.declaredRetries > 0) warnOfMissingRetries(run, deps);
   const { checkpoints } = run;
   if (checkpoints === undefined) return reportNow(run, deps);
   // The tracker fails a retry that has left out half-done parts.
@@ -193,14 +192,6 @@ function report(run: Run, deps: RunJobDeps): void {
     checkpoints.close();
     reportNow(run, deps);
   });
-}
-
-function warnOfMissingRetries(run: Run, deps: RunJobDeps): void {
-  const wouldRetry = run.outcome === 'ATTEMPT_OUTCOME_EXCEPTION' || run.outcome === 'ATTEMPT_OUTCOME_LATER';
-  if (!wouldRetry || run.job.fields.max_retry_times > 0) return;
-  new JobContext(run, deps).log.warn(
-    `this job has no retries, although its type declares ${run.declaredRetries}; to get them, make the job with job(), part() or step() of the type, or give it max_retry_times`,
-  );
 }
 
 function reportNow(run: Run, { clock, reportBuffer, onEnd }: RunJobDeps): void {

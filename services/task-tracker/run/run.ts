@@ -64,8 +64,6 @@ export class Run {
   /** Start as wall time in milliseconds since 1970 UTC. 0 before the start. */
   startedAt = 0;
   hasTimeout = false;
-  /** Retries that the type of its typed runner declares. */
-  declaredRetries = 0;
   endedAt = 0;
   outcome: AttemptOutcome__Output = 'ATTEMPT_OUTCOME_UNSPECIFIED';
   message = '';

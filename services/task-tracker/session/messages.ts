@@ -1,3 +1,4 @@
+import type { TypeRules } from '../../../shared/grpc/generated/lts/v1/TypeRules.ts';
 import type { EndedStep__Output } from '../../../shared/grpc/generated/lts/v1/EndedStep.ts';
 import type { LogLevel__Output } from '../../../shared/grpc/generated/lts/v1/LogLevel.ts';
 import type { LogEvent } from '../../../shared/log/events.ts';
@@ -110,6 +111,7 @@ export interface ThreadSettings {
   nodeId: string | undefined;
   incarnation: string;
   types: readonly string[];
+  typeRules: TypeRules[];
   cutTypes: readonly string[];
   coordinator?: { max_runs: number; other_groups: boolean } | undefined;
   workThreads: number;

@@ -120,6 +120,7 @@ function open(settings: ThreadSettings, clock: Clock, post: Post, log: Logger): 
       incarnation,
       node_group: nodeGroup,
       types: [...types],
+      type_rules: settings.typeRules,
       work_threads: workThreads,
       tags: [...tags],
       resources: settings.resources,

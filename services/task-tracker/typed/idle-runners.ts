@@ -1,3 +1,4 @@
+import type { TypeRules } from '../../../shared/grpc/generated/lts/v1/TypeRules.ts';
 import type { Logger } from '../../../shared/log/logger.ts';
 import { inNamespace } from '../../../shared/namespace/names.ts';
 import type { OwnerCalls } from '../parts/owner-calls.ts';
@@ -10,6 +11,8 @@ export interface Origin {
   nodeGroup: string;
   /** The type whose failures start it, if it is a failure handler. */
   handles?: string;
+  /** The rules and limits that its worker declares. */
+  rules?: TypeRules;
 }
 
 /** Time that an application has after the start of a worker to apply its failure handlers. */

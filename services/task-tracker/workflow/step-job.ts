@@ -2,6 +2,7 @@ import { isEmptyValue } from '../../../shared/grpc/empty-value.ts';
 import type { Job, Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.ts';
 import type { Step } from '../../../shared/grpc/generated/lts/v1/Step.ts';
 import type { Workflow } from '../../../shared/grpc/generated/lts/v1/Workflow.ts';
+import { zeroIsValue } from '../../../shared/job/given-fields.ts';
 import { fieldsWhere } from '../../../shared/job/job-fields.ts';
 import { capError } from '../../../shared/text/cap-text.ts';
 import type { StepPlan } from '../../../shared/workflow/plan-steps.ts';
@@ -103,5 +104,7 @@ export function withDataOf(run: Job__Output, step: Step, input: string | undefin
 
 /** Removes the unset fields from a decoded job. */
 function withoutDefaults(job: Job): Job {
-  return Object.fromEntries(Object.entries(job).filter(([name, value]) => name === 'priority' || !isEmptyValue(value)));
+  return Object.fromEntries(
+    Object.entries(job).filter(([name, value]) => zeroIsValue.has(name) || !isEmptyValue(value)),
+  );
 }

@@ -31,7 +31,7 @@ export function entryAfterFailure(
 ): JournalEntry {
   const { name, wish, error: given } = failed;
   // A job that runs at most once tries a step again only if the step says so.
-  const retries = failed.retries ?? (job.on_worker_loss === 'ON_WORKER_LOSS_FAIL' && job.max_retry_times === 0 ? 0 : 3);
+  const retries = failed.retries ?? (job.on_worker_loss === 'ON_WORKER_LOSS_FAIL' && !job.max_retry_times ? 0 : 3);
   const error = { message: cut(given.message, maxErrorBytes), ...(given.code !== undefined && { code: given.code }) };
   const tries = failed.tries + (wish === 'postponed' ? 0 : 1);
   if (wish !== 'none' && tries > retries && failed.retries === undefined)

@@ -131,7 +131,15 @@ it('the copy has schedules, waiting jobs, owed results, limits, ended jobs and t
   await open.store.keepLastRuns(ending.sched, '[1]');
   await open.one(alter('delete', { taskId: 'past' }));
   await open.one(
-    limit({ backlog: 5_000, maxRunning: 3, startsPerSecond: 0.5, eraseAfterMs: 1e5, keepMs: 1e10, keepFailedMs: 1e11 }),
+    limit({
+      backlog: 5_000,
+      maxRunning: 3,
+      startsPerSecond: 0.5,
+      eraseAfterMs: 1e5,
+      keepMs: 1e10,
+      keepFailedMs: 1e11,
+      types: [['bank', { maxRunning: 2, isPaused: true }]],
+    }),
   );
   const channel = { kind: 'channel', name: 'ops', revision: 1, body: '{"text":"告警"}', changedAt: t0 };
   await open.store.catalog.putEntry(channel, null);

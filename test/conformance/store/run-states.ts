@@ -271,6 +271,18 @@ export function runStates(fixture: () => StoreFixture): void {
     expect((await open.one(promote(later))).ready.map(({ policy }) => policy)).toEqual([own]);
   });
 
+  it.each([1, 12])('replaces the policies of %i runs together with their starts', async (count) => {
+    const filled = { ...defaultPolicy, maxRetryTimes: 2, open: 31, fromType: { max_retry_times: 2 } };
+    const runs = Array.from({ length: count + 1 }, (_, i) => fireRun(t0 + i));
+    const [stale = -1, ...seqs] = await open.made(await open.enrolled(), runs);
+    await open.commit(seqs.map((seq) => start(seq, { policy: filled })));
+    await open.commit([start(stale, { attempt: 2, policy: filled }), start(stale)]);
+    const ends = await open.commit([stale, ...seqs].map((seq) => handOver(seq)));
+    const policies = ends.map((end) => (end as FinishOutcome).ready?.policy);
+    expect(policies).toEqual([defaultPolicy, ...seqs.map(() => filled)]);
+    expect(await row(runs[1]?.id)).toMatchObject({ fromType: filled.fromType });
+  });
+
   it('lets only a hand-over that says so outlive the deletion of its schedule', async () => {
     const runs = [0, 1].map((i) => fireRun(t0 + i, { start: { worker, fence: 1 } }));
     const [plain = -1, outliving = -1] = await open.made(await open.enrolled(), runs);

@@ -57,6 +57,7 @@ export class FakeWorker {
       incarnation: this.incarnation,
       node_group: group,
       tags: [],
+      type_rules: [],
       resources: {},
       release: '',
       types,

@@ -179,6 +179,7 @@ export class MemoryStatus implements StatusStore {
             type,
             finalState: endedAt > 0 ? state : undefined,
             isAtMostOnce: row.policy.failOnLoss,
+            maxParallel: row.policy.maxParallel,
             hadCheckpoint: endedAt > 0 && row.kept?.checkpoint !== undefined,
             addedBy: decodeJob(row.job).parent?.added_by || undefined,
           };
@@ -473,6 +474,9 @@ function instanceRow(row: Row, job: Buffer | undefined): InstanceRow {
     ...(demandsPeriods(row.policy.placement) && { mayHavePeriod: true }),
     ...(row.policy.limitKey !== undefined && { limitKey: row.policy.limitKey }),
     ...(row.policy.step && { step: true }),
+    ...(row.policy.fromType && { fromType: row.policy.fromType }),
+    ...(row.policy.inheritsAtMostOnce && { inheritsAtMostOnce: true }),
+    ...(row.policy.maxParallel && { maxParallel: row.policy.maxParallel, origin: row.policy.origin }),
     ...(row.policy.passesMessages && { passesMessages: true }),
     ...(row.policy.erased && { erased: true }),
     ...(row.policy.marks && { marks: row.policy.marks }),

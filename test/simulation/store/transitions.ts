@@ -222,6 +222,7 @@ function start(tables: Tables, t: Start): StartOutcome {
   const row = tables.of(t.partition, t.seq);
   if (row?.state !== 'READY' || row.attempts !== t.attempt - 1) return { kind: 'start', started: false };
   Object.assign(row, { state: 'EXECUTING', attempts: t.attempt, fence: t.fence, worker: t.worker, assignedAt: t.at });
+  if (t.policy) Object.assign(row, { policy: t.policy });
   if (!row.kept?.isHandedOver) startInKey(tables, row, t.at);
   row.kept &&= { ...row.kept, lastSave: 0, hasUnseen: false, isAsleep: false, isHandedOver: false };
   return { kind: 'start', started: true, job: t.wantJob ? row.job : undefined, ...keptStateOf(row) };

@@ -6,9 +6,9 @@ import { setLimits } from '../queue/limit-queue.ts';
 import type { Definitions, Limits } from './read-definitions.ts';
 import type { Step } from './step.ts';
 
-/** Returns the limits of a message as files have them: a pause is temporary. */
+/** Returns the limits of a message as files have them: a pause is temporary, and the limits of types belong to the code. */
 export function lastingLimits(message: object | null | undefined): Limits {
-  const { paused: _paused, ...lasting } = givenFields(message ?? {}) as Limits;
+  const { paused: _paused, types: _types, ...lasting } = givenFields(message ?? {}) as Limits;
   return lasting;
 }
 

@@ -16,6 +16,7 @@ import {
   waitEntries,
   waitsOfSteps,
 } from './describe-waits.ts';
+import { ruleEntries } from './rule-text.ts';
 import { firstParts, partCountText } from './first-parts.ts';
 import { failureOf, instanceName, periodOf, readAttempts, readInstance, stateOf } from '../../runs/instances.ts';
 import { formatRows } from '../../output/columns.ts';
@@ -104,7 +105,8 @@ function describe(instance: Instance__Output, durable: DurableState): string {
     ['due', formatTime(instance.due_at)],
     ['ended', formatTime(instance.ended_at)],
     ['attempts', instance.attempt],
-    ['retries', `${instance.retry_times} of ${job?.max_retry_times ?? 0}`],
+    ['retries', `${instance.retry_times} of ${instance.type_rules?.max_retry_times ?? job?.max_retry_times ?? 0}`],
+    ...ruleEntries(instance),
     ['lost', instance.lost_times === 0 ? '' : instance.lost_times],
     ['run again as', instance.retried_as],
     ['trace id', trace === undefined ? '' : traceIdOf(trace)],

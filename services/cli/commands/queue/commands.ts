@@ -39,6 +39,7 @@ export const queueCommands: CommandSet = {
       examples: [
         'lts queue limit demo --max-running 10 --starts-per-second 0.5',
         'lts queue limit demo --backlog none',
+        'lts queue limit demo --type bank --max-running 4',
         'lts queue limit demo --key-max-running 2 --key-starts-per-second 10',
       ],
       exits: [],
@@ -50,7 +51,7 @@ export const queueCommands: CommandSet = {
         'Pauses a group, so that none of its jobs start. Running jobs continue, new jobs are accepted, and limits are kept.',
       arguments: [{ name: 'group', required: false, description: 'Group to pause. Or give --all.' }],
       options: pauseOptions,
-      examples: ['lts queue pause demo', 'lts queue pause --all --for 30m'],
+      examples: ['lts queue pause demo', 'lts queue pause demo --type bank', 'lts queue pause --all --for 30m'],
       exits: [],
       handler: async () => (await import('./pause-queue.ts')).pauseQueue,
     }),

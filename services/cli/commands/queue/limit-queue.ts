@@ -1,9 +1,11 @@
 import type { ValuesOf } from '../../../../shared/config/settings.ts';
 import { LtsError } from '../../../../shared/errors/lts-error.ts';
-import type { GroupLimits, GroupLimits__Output } from '../../../../shared/grpc/generated/lts/v1/GroupLimits.ts';
+import type { GroupLimits } from '../../../../shared/grpc/generated/lts/v1/GroupLimits.ts';
+import { typeLimitChecks } from '../../../../shared/job/limit-fields.ts';
 import { inNamespace } from '../../../../shared/namespace/names.ts';
 import type { ClientHandler } from '../../command.ts';
-import { limitFields, retentionRows } from './limit-text.ts';
+import { UsageError } from '../../usage-error.ts';
+import { type AllLimits, limitFields, retentionRows, typeRows } from './limit-text.ts';
 import type { queueLimitOptions } from './options.ts';
 import { formatRecord, type Output } from '../../output/output.ts';
 import type { Target } from '../../target.ts';
@@ -28,14 +30,20 @@ export const limitQueue: ClientHandler<ValuesOf<typeof queueLimitOptions>> = asy
     keep_for: options.keepFor,
     keep_failed_for: options.keepFailedFor,
   });
-  const held =
-    Object.keys(limits).length === 0 ? await readLimits(target, group) : await setLimits(target, group, limits);
-  printLimits(output, group, held);
+  const { type } = options;
+  const other = Object.keys(limits).find((name) => !(name in typeLimitChecks));
+  if (type !== undefined && other !== undefined)
+    throw new UsageError(`--${other.replaceAll('_', '-')} belongs to the whole group; leave out --type`);
+  const change = type === undefined ? limits : { types: { [type]: limits } };
+  const isRead = Object.keys(limits).length === 0;
+  printLimits(output, group, isRead ? await readLimits(target, group) : await setLimits(target, group, change));
   return 'ok';
 };
 
-export function printLimits(output: Output, group: string, held: GroupLimits__Output | null): void {
-  output.data(held ?? {}, () =>
+export function printLimits(output: Output, group: string, all: AllLimits & { warning?: string }): void {
+  if (all.warning) output.message(`warning: ${all.warning}`);
+  const { limits: held, declared_limits: declared } = all;
+  output.data({ ...held, ...(Object.keys(declared).length > 0 && { declared_limits: declared }) }, () =>
     formatRecord([
       ['group', group],
       ['paused', held?.paused === true ? 'yes' : ''],
@@ -47,20 +55,16 @@ export function printLimits(output: Output, group: string, held: GroupLimits__Ou
       ['even starts', held?.even_starts === false ? 'no' : ''],
       ['keys in order', held?.key_in_order === true ? 'yes' : ''],
       ...retentionRows(held),
+      ...typeRows(all),
     ]),
   );
 }
 
-export async function setLimits(
-  target: Target,
-  group: string,
-  limits: GroupLimits,
-): Promise<GroupLimits__Output | null> {
-  const answer = await target.call('AdminService/SetGroupLimits', { node_group: group, limits });
-  return answer.limits;
+export async function setLimits(target: Target, group: string, limits: GroupLimits): Promise<AllLimits> {
+  return target.call('AdminService/SetGroupLimits', { node_group: group, limits });
 }
 
-async function readLimits(target: Target, group: string): Promise<GroupLimits__Output | null> {
+async function readLimits(target: Target, group: string): Promise<AllLimits> {
   const { queues, missing } = await target.call('AdminService/ListQueues', { node_group: group });
   const found = queues.find(({ node_group: name }) => name === group);
   // A tracker that did not answer may own the group.
@@ -69,5 +73,5 @@ async function readLimits(target: Target, group: string): Promise<GroupLimits__O
       'NO_TRACKER',
       `this server does not know the limits of group ${group}, and ${missing.join(', ')} did not answer; try again, or ask a gateway`,
     );
-  return found?.limits ?? null;
+  return found ?? { limits: null, declared_limits: {} };
 }

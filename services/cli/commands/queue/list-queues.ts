@@ -1,6 +1,6 @@
 import type { ValuesOf } from '../../../../shared/config/settings.ts';
 import type { ClientHandler } from '../../command.ts';
-import { formatLimits } from './limit-text.ts';
+import { formatLimits, typeRows } from './limit-text.ts';
 import type { queueOptions } from './options.ts';
 import { reportMissing } from '../../output/report-missing.ts';
 import { formatTime } from '../../output/output.ts';
@@ -9,7 +9,7 @@ import { formatTime } from '../../output/output.ts';
 export const listQueues: ClientHandler<ValuesOf<typeof queueOptions>> = async ({ options, target, output }) => {
   const request = { node_group: options.group ?? '' };
   const { queues, missing } = await target.call('AdminService/ListQueues', request);
-  const limited = queues.some(({ limits }) => limits !== null);
+  const limited = queues.some((queue) => queue.limits !== null || typeRows(queue).length > 0);
   const timed = queues.some((queue) => queue.paused_until);
   const keyed = queues.some((queue) => queue.has_keys);
   // Programs rely on the columns of CSV.
@@ -43,7 +43,9 @@ export const listQueues: ClientHandler<ValuesOf<typeof queueOptions>> = async ({
       queue.feedback_dead,
       formatTime(queue.feedback_unclaimed_since),
       ...(keyed ? [queue.held_by_key] : []),
-      ...(limited ? [formatLimits(queue.limits)] : []),
+      ...(limited
+        ? [[formatLimits(queue.limits), ...typeRows(queue).map((row) => row.join(': '))].filter(Boolean).join('; ')]
+        : []),
       ...(timed ? [formatTime(queue.paused_until ?? 0)] : []),
       ...(hasBackoffs ? [queue.in_backoff ?? 0] : []),
     ]),

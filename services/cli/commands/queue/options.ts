@@ -14,7 +14,12 @@ const keyRunning = orNone(int({ min: 1, max: maxRunningLimit }));
 const retention = orNone(duration(retentionRange));
 const keyRate = orNone(decimal({ min: minRate, max: maxKeyRate }));
 
+const type = (description: string) => ({ schema: verbatim({ max: 128 }), description });
+
 export const queueLimitOptions = {
+  type: type(
+    'Sets --max-running and --starts-per-second for this job type, in place of those in its code; none returns to those.',
+  ),
   backlog: {
     schema: orNone(int({ min: 0 })),
     description: 'Maximum number of jobs that wait or are ready. Further jobs are refused.',
@@ -47,6 +52,7 @@ export const queueLimitOptions = {
 } as const;
 
 export const pauseOptions = {
+  type: type('Pauses only this job type of the group.'),
   all: {
     schema: bool(),
     default: false,
@@ -59,6 +65,7 @@ export const pauseOptions = {
 } as const;
 
 export const resumeOptions = {
+  type: type('Resumes this job type of the group.'),
   all: {
     schema: bool(),
     default: false,

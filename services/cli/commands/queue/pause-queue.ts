@@ -7,7 +7,7 @@ import type { Target } from '../../target.ts';
 import { UsageError } from '../../usage-error.ts';
 import type { ClientCall, ClientHandler } from '../../command.ts';
 import { formatTime } from '../../output/output.ts';
-import { printLimits } from './limit-queue.ts';
+import { printLimits, setLimits } from './limit-queue.ts';
 import type { pauseOptions, resumeOptions } from './options.ts';
 
 type Call = ClientCall<{ all: boolean }>;
@@ -15,6 +15,9 @@ type Call = ClientCall<{ all: boolean }>;
 /** lts queue pause. The limits of the groups stay. */
 export const pauseQueue: ClientHandler<ValuesOf<typeof pauseOptions>> = async (call) => {
   const { options, target } = call;
+  if (options.type !== undefined && options.for !== undefined)
+    throw new UsageError('a type stays paused until "lts queue resume"; leave out --for, or pause the group');
+  if (options.type !== undefined) return changeType(call, options.type, true);
   // Without `paused`, a tracker that does not know durations refuses the call.
   const change = options.for === undefined ? { limits: { paused: true } } : { pause_for: options.for };
   const group = namedGroup(call);
@@ -33,6 +36,7 @@ export const pauseQueue: ClientHandler<ValuesOf<typeof pauseOptions>> = async (c
 
 /** lts queue resume. */
 export const resumeQueue: ClientHandler<ValuesOf<typeof resumeOptions>> = async (call) => {
+  if (call.options.type !== undefined) return changeType(call, call.options.type, false);
   const [group, change] = [namedGroup(call), { limits: { paused: false } }];
   if (group !== undefined) return changeOne(call, group, change);
   const paused = (await allQueues(call.target)).filter(({ limits }) => limits?.paused);
@@ -52,8 +56,16 @@ function namedGroup({ args: [name], options, target }: Call): string | undefined
   return name === undefined ? undefined : inNamespace(target.namespace, name);
 }
 
+async function changeType(call: Call, type: string, paused: boolean): Promise<'ok'> {
+  const { target, output } = call;
+  const group = namedGroup(call);
+  if (group === undefined) throw new UsageError('--type needs a group, in place of --all');
+  printLimits(output, group, await setLimits(target, group, { types: { [type]: { paused } } }));
+  return 'ok';
+}
+
 async function changeOne({ target, output }: Call, group: string, change: SetGroupLimitsRequest): Promise<'ok'> {
-  const { limits, paused_until: until } = await target.call('AdminService/SetGroupLimits', {
+  const { paused_until: until, ...limits } = await target.call('AdminService/SetGroupLimits', {
     node_group: group,
     ...change,
   });

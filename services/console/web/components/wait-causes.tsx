@@ -34,6 +34,7 @@ const transientReasons = [
   'BEHIND_OTHERS',
   'SAME_TASK_RUNNING',
   'KEY_TURN',
+  'MAX_PARALLEL',
   'SLEEPS',
 ];
 

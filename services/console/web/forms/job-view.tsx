@@ -1,4 +1,5 @@
 import type { JSX } from 'preact';
+import type { RunWithRules } from '../../../../shared/job/run-rules.ts';
 import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.ts';
 import { errorText } from '../components/dialog.tsx';
 import { notify } from '../components/notice.tsx';
@@ -19,6 +20,8 @@ import '../style/job-view.css';
 
 /** A job with the schedule or the step that has it. */
 export interface JobViewProps {
+  /** The run of the job, which may have further rules. */
+  run?: RunWithRules;
   job: Job;
   schedule?: Schedule;
   step?: Step;
@@ -84,6 +87,7 @@ export function JobView(props: JobViewProps): JSX.Element {
       </div>
       <Policies
         job={job}
+        run={props.run}
         fields={rightSections.flatMap((section) => fieldsOf(jobTable, draft, section))}
         draft={draft}
       />
@@ -92,8 +96,18 @@ export function JobView(props: JobViewProps): JSX.Element {
 }
 
 /** The settings that differ from the defaults: first the policies, then the other `fields`. */
-function Policies({ job, fields, draft }: { job: Job; fields: readonly Field[]; draft: Values }): JSX.Element {
-  const policies = policiesOf(job);
+function Policies({
+  job,
+  run,
+  fields,
+  draft,
+}: {
+  job: Job;
+  run: RunWithRules | undefined;
+  fields: readonly Field[];
+  draft: Values;
+}): JSX.Element {
+  const policies = policiesOf(job, run);
   return (
     <div>
       <h2>{t.jobSettings}</h2>

@@ -87,7 +87,7 @@ function RunDetails({ run }: { run: RunData }): JSX.Element {
         denialReason('AdminService/ListLogs', job.node_group) === undefined && (
           <Log key={id} id={id} attempts={num(run.attempt)} isLive={isLive(run)} />
         )}
-      <JobDetails job={job} />
+      <JobDetails job={job} run={run} />
     </>
   );
 }

@@ -181,6 +181,8 @@ export const en = {
     RESOURCES_CLAIMED: 'Resources are kept for an earlier job',
     KEPT_APART: 'Kept apart after the loss of a worker',
     WORKERS_BLOCKED: 'Its workers are blocked',
+    TYPE_LIMIT: 'Its type is paused or at its limit',
+    MAX_PARALLEL: 'Its batch is at its limit',
     SLEEPS: 'Waits for a time or a signal',
     APPROVAL: 'Waits for an approval',
     KEY_RUNNING: 'Its key has reached its limit',

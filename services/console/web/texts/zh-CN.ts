@@ -180,6 +180,8 @@ export const zhCN = {
     RESOURCES_CLAIMED: '资源已为排在前面的任务预留',
     KEPT_APART: '执行节点丢失后隔离运行',
     WORKERS_BLOCKED: '执行节点已阻塞',
+    TYPE_LIMIT: '任务类型已暂停或达到上限',
+    MAX_PARALLEL: '所在批次已达并发上限',
     SLEEPS: '等待指定时间或信号',
     APPROVAL: '等待审批',
     KEY_RUNNING: '所属键已达并发上限',

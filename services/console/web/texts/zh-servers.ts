@@ -30,6 +30,8 @@ const reasons: Record<Exclude<WaitReason & string, 'WAIT_REASON_UNSPECIFIED'>, s
   WAIT_REASON_RESOURCES_CLAIMED: '排在前面、需要较多资源的任务开始后即继续。',
   WAIT_REASON_KEPT_APART: '需要与其隔离的任务结束后即开始；增加执行节点可缩短等待。',
   WAIT_REASON_WORKERS_BLOCKED: '请重启阻塞的执行节点，或再启动一个执行节点。',
+  WAIT_REASON_TYPE_LIMIT: '该类型恢复或低于上限后即开始。可用 lts queue limit --type 查看和修改。',
+  WAIT_REASON_MAX_PARALLEL: '同一批次的其他子任务结束后即开始。',
   WAIT_REASON_SLEEPS: '到时间或收到信号后继续。',
   WAIT_REASON_APPROVAL: '有人批准或拒绝后继续。',
   WAIT_REASON_KEY_RUNNING: '同一个键的任务结束后即开始。可在“分组”页修改该键的上限。',

@@ -38,7 +38,12 @@ function open(pipeline: { depth: number; bytes: number }): {
       add: (_transition: object, settle: (outcome: object) => void) =>
         settle({ kind: 'admit', result: 'accepted', seq: ++seq, placement: 'ready' }),
     } as unknown as CommitPipeline,
-    dispatcher: { reserve: nothing, dispatch: nothing } as unknown as Dispatcher,
+    dispatcher: {
+      reserve: nothing,
+      dispatch: nothing,
+      expectedPolicy: (_: unknown, { policy }: { policy: object }) => policy,
+    } as unknown as Dispatcher,
+    directory: {} as never,
     follow: followCommits(groups),
     ownership: { serving: true, require: () => 0 } as unknown as Ownership,
     disk: { requireRoom: nothing } as unknown as DiskGuard,

@@ -53,6 +53,7 @@ export class AdmitWriter {
 
   /** Stores a run, and replies when its commit has ended. */
   write(group: GroupQueue, admit: Admit, reply: Reply): void {
+    admit.policy = this.#deps.dispatcher.expectedPolicy(group, admit);
     const isDue = admit.dueAt <= admit.createdAt && (admit.policy.startWithinMs ?? 0) >= 0;
     // A cancel of a run must find all its parts in the pipeline, so parts are not held.
     const isPart = admit.policy.parent !== undefined;
@@ -94,6 +95,7 @@ export class AdmitWriter {
     const { pipeline, groups, runParts, follow, dispatcher } = this.#deps;
     admit.start = reservation?.start;
     if (reservation === undefined) group.admitting++;
+    else admit.policy = reservation.policy;
     const settle: Settle<Admit> = (outcome, error) => {
       const isNewRun = error === undefined && 'placement' in outcome;
       const hasStarted = isNewRun && outcome.placement === 'started';

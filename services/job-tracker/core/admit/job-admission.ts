@@ -1,9 +1,10 @@
-import { toLtsError } from '../../../../shared/errors/lts-error.ts';
+import { invalidField, type LtsError, toLtsError } from '../../../../shared/errors/lts-error.ts';
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
 import { readJob } from '../../../../shared/job/read-job.ts';
 import { waitMsOf } from '../../../../shared/job/wait.ts';
 import { mistakesOf, refuseMistakes } from '../../../../shared/job/new-input/mistakes.ts';
 import type { Clock } from '../../../../shared/time/clock.ts';
+import type { WorkerDirectory } from '../dispatch/worker-directory.ts';
 import type { Ownership } from '../ownership/ownership.ts';
 import type { Backlog } from '../queue/backlog.ts';
 import type { GroupQueue, OwnedGroups } from '../queue/owned-groups.ts';
@@ -22,6 +23,7 @@ export interface JobAdmissionDeps {
   groups: OwnedGroups;
   ownership: Ownership;
   backlog: Backlog;
+  directory: Pick<WorkerDirectory, 'ofGroup'>;
   store: WithStatus<'findInstance' | 'findKeys'>;
   checkId: IdCheck;
   clock: Clock;
@@ -70,8 +72,18 @@ export class JobAdmission {
     countLateArrival(admit, job.trigger_time);
     if (isNew && job.warn_other_type) admit.sameTypeOnly = true;
     const group = groups.group(job.node_group, partition);
-    if (backlog.room(group) > 0) this.#write(group, job, admit, reply);
+    if (isNew && this.#lacksKey(group, job))
+      void this.#writer.refuseUnlessStored(group, admit, () => missingKey(admit), reply);
+    else if (backlog.room(group) > 0) this.#write(group, job, admit, reply);
     else void this.#admitToFullBacklog(group, job, admit, reply);
+  }
+
+  /** Whether a job that only names its type would escape the limits of keys. A typed submitter has computed its own. */
+  #lacksKey({ name, keyLimits }: GroupQueue, job: Job__Output): boolean {
+    if (keyLimits === undefined || job.limit_key !== '' || job.whole_payload || job.same_type_only || job.root_run)
+      return false;
+    const hasLimits = Boolean(keyLimits.maxRunning ?? keyLimits.startsPerSecond ?? keyLimits.inOrder);
+    return hasLimits && this.#deps.directory.ofGroup(name).declared.get(job.type || 'default')?.hasKey === true;
   }
 
   /** See `Admission.rerun`. Throws LtsError. */
@@ -120,4 +132,11 @@ export class JobAdmission {
       reply(refusal(admit.id, toLtsError(error)));
     }
   }
+}
+
+function missingKey({ type, nodeGroup }: Admit): LtsError {
+  return invalidField(
+    'limit_key',
+    `limit_key is missing; the jobs of type ${type} have a key, and group ${nodeGroup} limits each key, so give the one that the type would compute`,
+  );
 }

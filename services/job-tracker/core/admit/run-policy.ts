@@ -1,17 +1,23 @@
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
 import { retryLawOf } from '../../../../shared/job/ends/retry-delay.ts';
 import { keyDepthOf } from '../../../../shared/workflow/passed-root.ts';
+import { defaultMaxLost, openRulesOf, withTypeRules } from '../../store/open-rules.ts';
 import type { RunPolicy } from '../../store/queue-rows.ts';
 import { placementOf } from './placement-of.ts';
 import { counterOf, storedKeyOf } from '../../store/key-store.ts';
 
-/** Returns the run policy of a job: the fields that decide about retries and timeouts. */
-export function policyOf(job: Job__Output): RunPolicy {
+/**
+ * Returns the run policy of a job: the fields that decide about retries and timeouts, without the rules of its type.
+ *
+ * @param isUnderAtMostOnce whether the run that adds it is at-most-once
+ */
+export function policyOf(job: Job__Output, isUnderAtMostOnce = job.root_run?.under_at_most_once === true): RunPolicy {
   const policy: RunPolicy = {
-    maxRetryTimes: job.max_retry_times,
-    timeoutMs: job.execution_timeout,
-    maxLost: job.max_lost ?? 3,
+    maxRetryTimes: job.max_retry_times ?? 0,
+    timeoutMs: job.execution_timeout ?? 0,
+    maxLost: job.max_lost ?? defaultMaxLost,
     failOnLoss: job.on_worker_loss === 'ON_WORKER_LOSS_FAIL',
+    open: openRulesOf(job, isUnderAtMostOnce),
     // The limits of a job with shards apply to each shard. The run itself can always continue on another worker.
     ...(job.sharding ? { timeoutMs: 0, maxLost: 1_000, failOnLoss: false } : {}),
     ...(job.workflow ? { maxLost: 1_000, failOnLoss: false } : {}),
@@ -28,5 +34,5 @@ export function policyOf(job: Job__Output): RunPolicy {
   if (job.passes_messages) policy.passesMessages = 'first';
   const placement = placementOf(job);
   if (placement !== undefined) policy.placement = placement;
-  return policy;
+  return isUnderAtMostOnce ? withTypeRules(policy, {}) : policy;
 }

@@ -24,6 +24,7 @@ class Group {
       info: { workThreads: 2 },
       tags: new Set(),
       types: new Set(),
+      declared: new Map(),
       offer: new Map(),
       runs: () => true,
       available: true,

@@ -39,7 +39,7 @@ const plainJobs = {
   succeed: () => undefined,
   onSlotsLeft: () => undefined,
 };
-const job = { type: 'default', policy };
+const job = { id: 'new', type: 'default', policy };
 
 /** A dispatcher with one worker that always has free slots, on a store that accepts everything. */
 class Fixture {
@@ -83,6 +83,7 @@ class Fixture {
     const worker = {
       identity: { nodeId: 'w', incarnation: 'i' },
       types: new Set(),
+      declared: new Map(),
       runsEveryType: true,
       offer: new Map(),
       session,
@@ -309,6 +310,7 @@ describe('Dispatcher of workers that run some types only', () => {
       return {
         identity: { nodeId: 'w', incarnation: types.join() },
         types: new Set(types),
+        declared: new Map(),
         runsEveryType: types.length === 0,
         offer: new Map(),
         session,
@@ -471,6 +473,7 @@ describe('Dispatcher that sends again', () => {
     const worker = {
       identity: { nodeId: 'w', incarnation: 'i' },
       types: new Set(),
+      declared: new Map(),
       offer: new Map(),
       session: session('first'),
       confirmed: true,

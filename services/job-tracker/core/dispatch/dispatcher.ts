@@ -1,7 +1,11 @@
 import type { Clock } from '../../../../shared/time/clock.ts';
 import type { CommitPipeline } from '../queue/commit-pipeline.ts';
 import type { FollowCommits } from '../queue/follow-commits.ts';
-import { riskOf, type RunAtRisk } from '../queue/loss-risk.ts';
+import { riskOf } from '../queue/loss-risk.ts';
+import { loadPlaces } from '../queue/part-pages.ts';
+import type { StartGate } from '../queue/start-gate.ts';
+import { withTypeRules } from '../../store/open-rules.ts';
+import type { WithStatus } from '../../store/status-store.ts';
 import { busyOf, type Execution, type GroupQueue, type OwnedGroups } from '../queue/owned-groups.ts';
 import type { ReadyRow, RunPolicy } from '../../store/queue-rows.ts';
 import type { RunState } from '../../store/run-state-store.ts';
@@ -9,15 +13,15 @@ import { shiftClaiming } from './claiming-rows.ts';
 import type { GroupWorkers } from './group-workers.ts';
 import { type LateRunDeps, LateRuns } from './late-runs.ts';
 import { hasPlacement, ReadyReads, type ReadyStore } from './ready-reads.ts';
-import { Reservation } from './reservation.ts';
+import { Reservation, type StartingRun } from './reservation.ts';
 import { TaskSender, type TaskSenderDeps } from './task-sender.ts';
 import type { WorkerDirectory } from './worker-directory.ts';
 import { ruleFor } from '../../store/run-marks.ts';
-import { type Demanding, readDemand } from '../../store/demand.ts';
+import { readDemand } from '../../store/demand.ts';
 
 export interface DispatcherDeps extends TaskSenderDeps {
   follow: FollowCommits;
-  store: TaskSenderDeps['store'] & ReadyStore & LateRunDeps['store'];
+  store: TaskSenderDeps['store'] & ReadyStore & LateRunDeps['store'] & WithStatus<'listByIds'>;
   runParts: TaskSenderDeps['runParts'] & {
     /** Returns a promise if the run of a part must be read before the part may start. */
     check(place: Pick<Execution, 'partition' | 'nodeGroup'>, policy: RunPolicy): Promise<void> | undefined;
@@ -48,6 +52,7 @@ export class Dispatcher {
   readonly #workers: WorkerDirectory;
   readonly #pipeline: CommitPipeline;
   readonly #follow: FollowCommits;
+  readonly #store: DispatcherDeps['store'];
   readonly #reads: ReadyReads;
   readonly #sender: TaskSender;
   readonly #clock: Clock;
@@ -65,6 +70,7 @@ export class Dispatcher {
     this.#workers = deps.directory;
     this.#pipeline = deps.pipeline;
     this.#follow = deps.follow;
+    this.#store = deps.store;
     this.#clock = deps.clock;
     this.#runParts = deps.runParts;
     this.#onSlotsLeft = deps.onSlotsLeft;
@@ -94,23 +100,40 @@ export class Dispatcher {
     });
   }
 
+  /** Returns the workers of a group, after applying the limits that they declare. */
+  workersOf(group: GroupQueue): GroupWorkers {
+    const workers = this.#workers.ofGroup(group.name);
+    const { types } = group;
+    types.update(workers.declared, group.gate.limits);
+    workers.isHeld = types.limited.size > 0 ? (type) => types.reachedLimit(type, this.#clock) !== undefined : undefined;
+    return workers;
+  }
+
+  /** Returns the policy of a new run with the rules that its first worker will probably give it. */
+  expectedPolicy(group: GroupQueue, { type, policy }: Pick<StartingRun, 'type' | 'policy'>): RunPolicy {
+    return withTypeRules(policy, this.#workers.ofGroup(group.name).declared.get(type)?.rules);
+  }
+
   /** Starts as many jobs of the group as there are free slots. */
   dispatch(group: GroupQueue): void {
     if (this.#stopped || this.#pausedGroups.has(group.name) || !this.#groups.isOpen(group.partition)) return;
     // The partition was loaded again, and this object belongs to the old load.
     if (this.#groups.groups.get(group.name) !== group) return;
-    const workers = this.#workers.ofGroup(group.name);
+    const workers = this.workersOf(group);
     for (const worker of workers.resending) {
       this.#sender.sendAgain(worker);
       if (worker.resend.length === 0) workers.resending.delete(worker);
     }
     const refused = new Set<string>();
     while (!this.#isAtLimit(group)) {
-      const row = this.#takeRowAside(workers, group) ?? this.#takeStartableRow(workers, group, refused);
+      const row =
+        this.#takeRowAside(workers, group) ??
+        takeParked(workers, group) ??
+        this.#takeStartableRow(workers, group, refused);
       if (row === undefined) break;
       const check = this.#runParts.check({ partition: group.partition, nodeGroup: group.name }, row.policy);
       if (check !== undefined) return this.#putBackAndPause(group, row, (wake) => void check.then(wake));
-      if (this.#endIfLate(group, row)) continue;
+      if (this.#endIfLate(group, row) || this.#parkWithoutPlace(group, row)) continue;
       const reservation = this.#reserveSlot(group, workers, row, row.job?.length ?? group.largeJobBytes);
       if (reservation !== undefined) {
         this.#start(group, row, reservation);
@@ -124,6 +147,9 @@ export class Dispatcher {
       // This row may share no free worker (separation.ts). It waits aside, so that the rows behind it can start.
       if (!group.ready.aside.add(row)) return this.putInReadySet(group, row);
     }
+    if (group.readyCount > 0)
+      for (const [type, gate] of group.types.limited)
+        if (group.types.reachedLimit(type, this.#clock) === 'startsPerSecond') this.#wakeAtNextStart(group, gate);
     this.#reads.refill(group);
     if (group.held > 0) this.#onSlotsLeft(group);
     const mayHaveFreeSlot = workers.selective || workers.peek('') !== undefined;
@@ -139,6 +165,23 @@ export class Dispatcher {
       () => this.#putBackAndPause(group, row, (wake) => this.#clock.after(pauseMs, wake, { unref: true })),
     );
     return ending !== undefined;
+  }
+
+  /** Whether the row is a part that must wait for a place in its batch. */
+  #parkWithoutPlace(group: GroupQueue, row: ReadyRow): boolean {
+    if (row.attempts > 0 || group.places.allows(row.policy)) return false;
+    group.ready.parked.add(row);
+    const { parent = '' } = row.policy;
+    if (!group.places.has(parent)) this.#loadPlaces(group, parent);
+    return true;
+  }
+
+  #loadPlaces(group: GroupQueue, runId: string): void {
+    if (this.#stopped || this.#groups.groups.get(group.name) !== group) return;
+    loadPlaces(this.#store, group, runId).then(
+      () => this.dispatch(group),
+      () => this.#clock.after(pauseMs, () => this.#loadPlaces(group, runId), { unref: true }),
+    );
   }
 
   /** Takes the first row aside that can start now. These rows go first, because their turn has already come. */
@@ -196,24 +239,20 @@ export class Dispatcher {
    *
    * @param held number of held admits that go before it
    */
-  reserve(
-    group: GroupQueue,
-    job: Demanding & RunAtRisk & { policy: Pick<RunPolicy, 'limitKey'> },
-    bytes: number,
-    held = group.held,
-  ): Reservation | undefined {
+  reserve(group: GroupQueue, job: StartingRun, bytes: number, held = group.held): Reservation | undefined {
     if (
       group.queuedKeys.has(job.policy.limitKey) ||
+      !group.places.allows(job.policy) ||
       this.#pausedGroups.has(group.name) ||
       this.#stopped ||
       this.#groups.hasHalted(group.name) ||
       group.gate.reachedLimit(busyOf(group), this.#clock) !== undefined
     )
       return undefined;
-    const workers = this.#workers.ofGroup(group.name);
+    const workers = this.workersOf(group);
     // A new job may start before the jobs ahead only if any worker can run any of them, no limit applies, and a free slot
     // remains for each.
-    const jobsAhead = group.readyCount + group.admitting + held;
+    const jobsAhead = group.readyCount - group.ready.parked.size + group.admitting + held;
     const mayPass = !workers.selective && !group.gate.isLimited && ruleFor(job.policy) === undefined;
     if (jobsAhead > 0 && !(mayPass && workers.haveMoreFree(jobsAhead))) return undefined;
     return this.#reserveSlot(group, workers, job, bytes);
@@ -224,23 +263,24 @@ export class Dispatcher {
    * can, and `reserve` refuses them while slots are free.
    */
   servesInOrder(group: GroupQueue): boolean {
-    const { selective, differ } = this.#workers.ofGroup(group.name);
+    const { selective, differ } = this.workersOf(group);
     if (differ || group.ready.aside.size > 0 || group.gate.isLimited || this.#groups.hasHalted(group.name))
       return false;
     if (group.readyCount === 0) return true;
     return !selective && !some(group.ready.demands, (demand) => ruleFor(readDemand(demand).policy) !== undefined);
   }
 
-  #reserveSlot(
-    group: GroupQueue,
-    workers: GroupWorkers,
-    job: Demanding & RunAtRisk,
-    bytes: number,
-  ): Reservation | undefined {
+  #reserveSlot(group: GroupQueue, workers: GroupWorkers, job: StartingRun, bytes: number): Reservation | undefined {
     const partition = this.#groups.partitions.get(group.partition);
     const taken = partition === undefined ? undefined : workers.take(job, riskOf(job));
     if (partition === undefined || taken?.worker.session === undefined) return undefined;
-    return new Reservation(group, taken, taken.worker.session, bytes, this.#groups.nextFence(partition));
+    return new Reservation(
+      group,
+      job,
+      { worker: taken.worker, end: taken.end, session: taken.worker.session },
+      bytes,
+      this.#groups.nextFence(partition),
+    );
   }
 
   /**
@@ -257,20 +297,22 @@ export class Dispatcher {
    * `dispatch` again.
    */
   #isAtLimit(group: GroupQueue): boolean {
-    if (group.ready.size + group.ready.further.size + group.ready.aside.size === 0) return false;
-    const { gate } = group;
-    const limit = gate.reachedLimit(busyOf(group), this.#clock);
-    if (limit === 'startsPerSecond') {
-      gate.wake ??= this.#clock.after(
-        Math.max(gate.msToNext(this.#clock), minRateWaitMs),
-        () => {
-          gate.wake = undefined;
-          this.dispatch(group);
-        },
-        { unref: true, exact: true },
-      );
-    }
+    if (group.ready.size + group.ready.further.size + group.ready.aside.size + group.ready.parked.size === 0)
+      return false;
+    const limit = group.gate.reachedLimit(busyOf(group), this.#clock);
+    if (limit === 'startsPerSecond') this.#wakeAtNextStart(group, group.gate);
     return limit !== undefined;
+  }
+
+  #wakeAtNextStart(group: GroupQueue, gate: StartGate): void {
+    gate.wake ??= this.#clock.after(
+      Math.max(gate.msToNext(this.#clock), minRateWaitMs),
+      () => {
+        gate.wake = undefined;
+        this.dispatch(group);
+      },
+      { unref: true, exact: true },
+    );
   }
 
   #start(group: GroupQueue, row: ReadyRow, reservation: Reservation): void {
@@ -285,6 +327,7 @@ export class Dispatcher {
         ...reservation.start,
         at,
         wantJob: job === undefined,
+        policy: reservation.policy === row.policy ? undefined : reservation.policy,
       },
       (outcome, error) => {
         const started = outcome?.started === true;
@@ -317,6 +360,12 @@ export class Dispatcher {
       if (current !== undefined) this.dispatch(current);
     });
   }
+}
+
+/** Takes a part that has found a place in its batch, and can start now. */
+function takeParked(workers: GroupWorkers, { ready: { parked }, places }: GroupQueue): ReadyRow | undefined {
+  if (parked.size === 0 || workers.peek('') === undefined) return undefined;
+  return parked.take((row) => places.allows(row.policy) && workers.canStart(row));
 }
 
 function some(demands: Iterable<string>, accepts: (demand: string) => boolean): boolean {

@@ -9,7 +9,13 @@ async function groupAfter(workerCount: number, ends: number) {
   const clock = new VirtualClock();
   const group = new GroupWorkers(clock);
   for (let i = 0; i < workerCount; i++)
-    group.add({ types: new Set(), runsEveryType: true, offer: new Map(), credits: 8 } as unknown as Worker);
+    group.add({
+      types: new Set(),
+      declared: new Map(),
+      runsEveryType: true,
+      offer: new Map(),
+      credits: 8,
+    } as unknown as Worker);
   for (let i = 0; i < ends; i++) group.passed({ id: `run-${i}`, type: 'light' } as Execution);
   await clock.advance(200);
   const workersFor = (type: string, jobs: number): number =>

@@ -4,6 +4,7 @@ import type { Execution } from '../queue/owned-groups.ts';
 import type { PlacementRule } from '../../store/placement-rule.ts';
 import type { ReadyRow } from '../../store/queue-rows.ts';
 import { chooseWorker, claimableWorkers, mayRun } from './choose-worker.ts';
+import { type DeclaredTypes, joinDeclarations } from './declared-types.ts';
 import { nextReaders } from './next-readers.ts';
 import { type EndStart, NodeUsage } from './node-usage.ts';
 import { Separation } from './separation.ts';
@@ -45,14 +46,26 @@ export class GroupWorkers {
   /** The nodes on which each retried run has failed. Runs and nodes are oldest first. */
   readonly #failedNodes = new Map<string, readonly string[]>();
 
-  /** Whether some worker runs only certain types. */
-  selective = false;
-  /** Whether some workers run types that others do not. Then one may be free while the first jobs wait for others. */
-  differ = false;
+  /** The rules and limits of types, from all workers. It is replaced when they change. */
+  declared: DeclaredTypes = new Map();
+  /** Says whether a type is at its limit, and so has no free worker. Undefined if no type has a limit. */
+  isHeld: ((type: string) => boolean) | undefined;
+  #selective = false;
+  #differ = false;
 
   constructor(clock: Pick<Clock, 'monotonic'> = systemClock) {
     this.separation = new Separation(this.all, clock);
     this.#turns = new TurnLengths(clock);
+  }
+
+  /** Whether the type of a job decides if a free worker can start it. */
+  get selective(): boolean {
+    return this.#selective || this.isHeld !== undefined;
+  }
+
+  /** Whether a worker may be free while the first jobs wait, for other workers or for the limits of their types. */
+  get differ(): boolean {
+    return this.#differ || this.isHeld !== undefined;
   }
 
   add(worker: Worker): void {
@@ -77,11 +90,12 @@ export class GroupWorkers {
     this.#order = [...this.all];
     this.usage.resources.changed(this.#order);
     this.separation.changed();
-    this.selective = this.#order.some((worker) => !worker.runsEveryType);
+    this.declared = joinDeclarations(this.#order);
+    this.#selective = this.#order.some((worker) => !worker.runsEveryType);
     const types = this.#order[0]?.types ?? new Set<string>();
-    this.differ = this.#order.some(
+    this.#differ = this.#order.some(
       (worker) =>
-        (this.selective && worker.runsEveryType) ||
+        (this.#selective && worker.runsEveryType) ||
         worker.types.size !== types.size ||
         [...worker.types].some((type) => !types.has(type)),
     );
@@ -94,6 +108,7 @@ export class GroupWorkers {
 
   /** Whether a worker with a free slot can start the job now. */
   canStart(job: Demanding, allows?: Allows): boolean {
+    if (this.isHeld?.(job.type)) return false;
     const rule = ruleFor(job.policy);
     return (rule === undefined ? this.#find(job.type, allows) : this.#choose(job.type, rule, allows)) !== undefined;
   }
@@ -128,6 +143,7 @@ export class GroupWorkers {
 
   /** Returns the workers on which a job can start as soon as they have room for it. */
   candidates({ type, policy }: Demanding): readonly Worker[] {
+    if (this.isHeld?.(type)) return [];
     const placement = ruleFor(policy);
     const able = this.able(type, placement);
     return placement ? claimableWorkers(placement, able, this.usage) : able.filter(({ available }) => available);
@@ -156,7 +172,7 @@ export class GroupWorkers {
   /** Returns the workers that a job could claim and no earlier claim keeps from it. */
   #unclaimed({ type, policy }: Demanding): Worker[] {
     const placement = ruleFor(policy);
-    if (placement?.resources === undefined) return [];
+    if (placement?.resources === undefined || this.isHeld?.(type)) return [];
     const { resources: needs } = placement;
     return claimableWorkers(placement, this.able(type, placement), this.usage).filter(
       (worker) => this.usage.resources.claimAgainst(needs, worker) === undefined,
@@ -179,6 +195,7 @@ export class GroupWorkers {
 
   /** Takes the worker that starts the job. Without a placement, workers take turns. A retry prefers another node. */
   take(job: Demanding & { id?: string }, risk?: LossRisk): Taken | undefined {
+    if (this.isHeld?.(job.type)) return undefined;
     const failed = this.#failedNodes.size === 0 ? undefined : this.#failedNodes.get(job.id ?? '');
     return risk === undefined ? this.#takeAvoiding(job, failed) : this.#takeApart(job, risk, failed);
   }
@@ -236,6 +253,7 @@ export class GroupWorkers {
   freeDemands(known: Iterable<string>): string[] {
     const free = new Set<string>();
     for (const worker of this.#order) if (worker.credits > 0) for (const type of worker.types) free.add(type);
+    if (this.isHeld) for (const type of free) if (this.isHeld(type)) free.delete(type);
     for (const demand of known) if (!free.has(demand) && this.canStart(readDemand(demand))) free.add(demand);
     return [...free];
   }

@@ -1,8 +1,10 @@
+import { encodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
 import { withValidText } from '../../../../shared/job/names/valid-text.ts';
 import type { Clock } from '../../../../shared/time/clock.ts';
 import { withoutMarkLines } from '../../../../shared/workflow/replay-mark.ts';
 import type { CommitPipeline } from '../queue/commit-pipeline.ts';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.ts';
+import { type FilledRules, filledFields } from '../../store/open-rules.ts';
 import type { RunState } from '../../store/run-state-store.ts';
 import type { WithStatus } from '../../store/status-store.ts';
 import { keptEndingFor } from './kept-ending.ts';
@@ -147,7 +149,7 @@ export class TaskSender {
       partition: execution.partition,
       epoch: groups.partitions.get(execution.partition)?.epoch ?? 0,
       // Releases up to 0.24.0 have stored broken texts.
-      job: withValidText(job),
+      job: withFilledRules(withValidText(job), execution.policy),
       scheduled_time: execution.policy.rootTime ?? execution.scheduledAt,
       fencing_token: execution.fence,
       retry_times: execution.retryTimes,
@@ -159,4 +161,10 @@ export class TaskSender {
     });
     directory.touched(session);
   }
+}
+
+/** Appends the rules that the job does not set itself, so that a worker needs no knowledge of where they come from. */
+function withFilledRules(job: Buffer, policy: FilledRules): Buffer {
+  const fields = filledFields(policy);
+  return fields === undefined ? job : Buffer.concat([job, encodeJob(fields)]);
 }

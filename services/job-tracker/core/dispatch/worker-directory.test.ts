@@ -86,6 +86,7 @@ class Fixture {
       node_group: 'g',
       types: [],
       tags: [],
+      type_rules: [],
       resources: {},
       release: '',
       shards: true,

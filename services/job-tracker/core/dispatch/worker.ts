@@ -7,6 +7,7 @@ import type { Timer } from '../../../../shared/time/clock.ts';
 import type { Execution } from '../queue/owned-groups.ts';
 import type { PlacementRule, StoredRule } from '../../store/placement-rule.ts';
 import type { WorkerIdentity } from '../../store/queue-rows.ts';
+import { type DeclaredTypes, declaredTypesOf } from './declared-types.ts';
 import { leaseMsOf } from './polling/poll-incarnation.ts';
 import { WorkerExecutions } from './worker-executions.ts';
 import type { WorkerSession } from './worker-session.ts';
@@ -35,7 +36,7 @@ const maxStrays = 20_000;
 
 const builtIn: ReadonlySet<string> = new Set(Object.values(builtInTypes));
 
-type Offer = Pick<Hello__Output, 'types' | 'tags' | 'resources' | 'kept_endings'> & {
+type Offer = Pick<Hello__Output, 'types' | 'tags' | 'resources' | 'kept_endings' | 'type_rules'> & {
   journal_chunks?: boolean | undefined;
 };
 
@@ -53,6 +54,8 @@ export class Worker {
   startedAt = 0;
   /** Types of its runners. Empty means that it runs any type. */
   types: ReadonlySet<string> = new Set();
+  /** Rules and limits of its types. */
+  declared: DeclaredTypes = new Map();
   /** Tags that placements can require. */
   tags: ReadonlySet<string> = new Set();
   /** Resources that it offers, by name: each in thousandths, and as the worker wrote it. */
@@ -129,6 +132,7 @@ export class Worker {
       is_new: isNew,
       kept_endings,
       journal_chunks,
+      type_rules,
     }: Hello__Output,
     address: string,
   ): void {
@@ -142,7 +146,7 @@ export class Worker {
       release: release.slice(0, maxNameLength),
       address,
     };
-    this.#offers({ types, tags, resources, kept_endings, journal_chunks });
+    this.#offers({ types, tags, resources, kept_endings, journal_chunks, type_rules });
     this.runsShards = shards || shardsOnly;
     this.cutsJobs = shards;
     this.cutTypes = new Set(cutTypes);
@@ -185,8 +189,16 @@ export class Worker {
     return !this.drained && (this.leaving || this.grace !== undefined);
   }
 
-  #offers({ types, tags, resources, kept_endings: obeysKeptEndings, journal_chunks: readsChunks }: Offer): void {
+  #offers({
+    types,
+    tags,
+    resources,
+    kept_endings: obeysKeptEndings,
+    journal_chunks: readsChunks,
+    type_rules,
+  }: Offer): void {
     this.types = new Set(types);
+    this.declared = declaredTypesOf(type_rules);
     this.tags = new Set(tags.concat(obeysKeptEndings ? markTags.onlyWaits : [], readsChunks ? markTags.hasChunks : []));
     this.offer = new Map(amountsOf(resources).map(([name, amount]) => [name, { amount, text: resources[name] ?? '' }]));
   }

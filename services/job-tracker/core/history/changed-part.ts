@@ -1,9 +1,9 @@
 import { LtsError } from '../../../../shared/errors/lts-error.ts';
-import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
 import { hasSavedSteps, readJournal } from '../../../../shared/workflow/journal.ts';
 import { withRepeated, withReruns } from '../../store/find-runs.ts';
 import { findPart } from '../queue/find-part.ts';
 import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import { jobWithRules } from '../../store/open-rules.ts';
 
 /**
  * Checks a part that a rerun adds under the same name with other content, so that it starts over. Returns a warning if it
@@ -28,7 +28,7 @@ export async function checkChangedPart(store: WithStatus<'findInstance'>, part: 
       `the part now has different content, so the work that it has saved would run again; add it with its earlier content${isDone ? ', or leave it out' : alone}`,
     );
   }
-  if (isDone && decodeJob(part.job ?? Buffer.alloc(0)).on_worker_loss === 'ON_WORKER_LOSS_FAIL')
+  if (isDone && jobWithRules(part).on_worker_loss === 'ON_WORKER_LOSS_FAIL')
     throw new LtsError(
       'INVALID_ARGUMENT',
       'it is at-most-once and has succeeded, but would run again with other content; add it with its earlier content, or leave it out',

@@ -4,6 +4,7 @@
  */
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
 import { numberForm } from '../../../../shared/workflow/part-id.ts';
+import { isAtMostOnce } from '../../store/open-rules.ts';
 import type { AttemptRow, InstanceRow, WithStatus } from '../../store/status-store.ts';
 import { partPages } from '../queue/part-pages.ts';
 
@@ -21,7 +22,7 @@ export async function mayHaveCutHook(
   job: Job__Output,
 ): Promise<boolean> {
   if (row.endCause === 'END_CAUSE_HOOK_CUT_OFF') return true;
-  if (!job.sharding || job.on_worker_loss !== 'ON_WORKER_LOSS_FAIL' || row.state === 'SUCCEEDED') return false;
+  if (!job.sharding || !isAtMostOnce(job, row) || row.state === 'SUCCEEDED') return false;
   const attempts = await store.status.listAttempts(row.id);
   const { attempt: marked = 0, hasBegun = false } = row.hookMark ?? {};
   if (hasBegun && attempts.some((each) => each.attempt === marked && isCut(each))) return true;

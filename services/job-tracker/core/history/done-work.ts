@@ -9,6 +9,7 @@ import { rerunIdOf } from '../../store/rerun-id.ts';
 import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 import { isCut, mayHaveCutHook } from './cut-hooks.ts';
 import { hasParts, partPages } from '../queue/part-pages.ts';
+import { jobWithRules } from '../../store/open-rules.ts';
 
 export type ObstacleStore = WithStatus<
   'findInstance' | 'listByIds' | 'findJobs' | 'listAttempts' | 'findStates' | 'listPartOutlines' | 'listChunks'
@@ -22,7 +23,7 @@ const failedStates = ['FAILED', 'LOST', 'CANCELLED'] as const;
 export async function mayHaveDoneWork(store: ObstacleStore, id: string): Promise<boolean> {
   const row = await store.status.findInstance({ id });
   if (!row?.attempts) return false;
-  const job = decodeJob(row.job ?? Buffer.alloc(0));
+  const job = jobWithRules(row);
   if (row.state === 'SUCCEEDED' || row.state === 'LOST') return !job.wait;
   if (isForDeletedRun(row.endCause) || row.endCause === 'END_CAUSE_COMPLETED_DESPITE_CANCEL') return true;
   if (row.endCause === 'END_CAUSE_RESULT_TOO_LARGE' || (await mayHaveCutHook(store, row, job))) return true;
@@ -76,7 +77,7 @@ export async function areRerunAlone(store: ObstacleStore, parts: readonly Instan
 
 /** Whether the runner of an at-most-once run, read with its job, was stopped by a cancel, a timeout or a loss. */
 export async function wasCutInWork(store: WithStatus<'listAttempts'>, row: InstanceRow): Promise<boolean> {
-  const job = decodeJob(row.job ?? Buffer.alloc(0));
+  const job = jobWithRules(row);
   if (job.on_worker_loss !== 'ON_WORKER_LOSS_FAIL' || job.sharding || job.workflow || job.wait) return false;
   const last = (await store.status.listAttempts(row.id)).at(-1);
   return last !== undefined && (isCut(last) || last.endCause === 'END_CAUSE_TIMED_OUT');

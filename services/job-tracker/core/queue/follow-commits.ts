@@ -175,7 +175,7 @@ export class FollowCommits {
       cancelling: false,
       retryTimes: row.retryTimes,
       lostTimes: row.lostTimes,
-      policy: row.policy,
+      policy: reservation.policy,
     });
   }
 
@@ -196,6 +196,7 @@ export class FollowCommits {
     const isPart = execution.policy.parent !== undefined;
     const sleeps = runsAgain && end.outcome === 'SLEEPS';
     if (!sleeps) this.#listener.counter.ended(group.name, execution.type, how, at - execution.assignedAt, isPart);
+    if (!runsAgain) group.places.ended(execution.id);
     if (!runsAgain && execution.policy.step) this.#listener.stepEnded(execution, next.state, end);
     if (!runsAgain) this.#listener.runs.ended(execution.id, { execution, finish: { next, at, end } });
     else if ((outcome.waitingUntil ?? heldByKeyUntil) !== heldByKeyUntil)
@@ -213,8 +214,12 @@ export class FollowCommits {
       this.#enter(outcome.ready);
     }
     const { placement } = execution.policy;
-    const lets = group.gate.limits.maxRunning ?? placement?.maxPerNode ?? placement?.resources;
-    if (lets !== undefined || group.ready.aside.size > 0) this.#listener.dispatch(group);
+    const lets =
+      group.gate.limits.maxRunning ??
+      group.types.limited.get(execution.type) ??
+      placement?.maxPerNode ??
+      placement?.resources;
+    if (lets !== undefined || group.ready.aside.size + group.ready.parked.size > 0) this.#listener.dispatch(group);
   }
 
   /**
@@ -231,6 +236,7 @@ export class FollowCommits {
     const group = this.#groups.group(nodeGroup, this.#groups.partitionOf(nodeGroup));
     for (const { id, seq, placement, attempts, owedTo } of outcome.cancelled) {
       this.#left(group, seq, placement);
+      group.places.ended(id);
       this.#listener.counter.count(nodeGroup, failedType, failedType === undefined ? 'cancelled' : 'failed');
       if (attempts !== undefined) this.#listener.retryCancelled(group, id);
       if (owedTo !== undefined) this.#listener.resultOwed(owedTo, id);
@@ -251,9 +257,10 @@ export class FollowCommits {
     this.#dispatchAfterLeaving(group, outcome.cancelled);
   }
 
-  /** Dispatches a group that ready rows have left, because they may have claimed resources from those behind them. */
+  /** Dispatches a group that rows have left, because they may have had claims on resources, or places in a batch. */
   #dispatchAfterLeaving(group: GroupQueue, left: readonly { placement: Placement }[]): void {
-    if (left.some(({ placement }) => placement === 'ready')) this.#listener.dispatch(group);
+    if (group.ready.parked.size > 0 || left.some(({ placement }) => placement === 'ready'))
+      this.#listener.dispatch(group);
   }
 
   /** Follows scheduled times that do not run. */
@@ -374,9 +381,11 @@ export class FollowCommits {
     reservation.worker.executions.add(execution);
     this.#listener.sendTask(execution, reservation, job, state);
     const group = row.policy.parent === undefined ? undefined : this.#groups.groups.get(row.nodeGroup);
-    if (group?.gate.limits.startsPerSecond === undefined || decodeJob(job).known_result === undefined) return;
+    if (group === undefined) return;
+    const gates = [group.gate, group.types.limited.get(row.type)].filter((gate) => gate?.limits.startsPerSecond);
+    if (gates.length === 0 || decodeJob(job).known_result === undefined) return;
     // A part that a rerun keeps only reports its earlier result.
-    group.gate.refund();
+    for (const gate of gates) gate?.refund();
     this.#listener.dispatch(group);
   }
 }

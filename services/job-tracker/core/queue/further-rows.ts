@@ -95,6 +95,11 @@ export class FurtherRows {
     return this.#rows.length;
   }
 
+  /** The held rows, sorted. */
+  get rows(): readonly ReadyRow[] {
+    return this.#rows;
+  }
+
   /** The demands that were indexed since the last reset. There may be no rows with them any more. */
   get known(): ReadonlySet<string> {
     return this.#known;

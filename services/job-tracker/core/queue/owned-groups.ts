@@ -1,14 +1,17 @@
 import { fencesPerEpoch, partitionOf } from '../../../../shared/partition.ts';
+import { type Clock, systemClock } from '../../../../shared/time/clock.ts';
 import type { FurtherSizes } from './further-rows.ts';
 import type { GroupLimits } from '../../store/group-limits.ts';
 import type { KeyLimits } from '../../store/key-store.ts';
 import type { ExecutingRow, ReadyKey } from '../../store/queue-rows.ts';
 import type { HeldEpoch, LoadedPartition } from '../../store/queue-store.ts';
 import { type RewindRecord, rewindRecordOf } from '../../store/rewinds.ts';
+import { BatchPlaces } from './batch-places.ts';
 import { QueuedKeys } from './queued-keys.ts';
 import { ReadySet } from './ready-set.ts';
 import { RunningParts } from './running-parts.ts';
 import { StartGate } from './start-gate.ts';
+import { TypeGates } from './type-gates.ts';
 
 /** The queues of one node group, as its owner keeps them in memory. */
 export interface GroupQueue {
@@ -17,6 +20,8 @@ export interface GroupQueue {
   readonly ready: ReadySet;
   /** Limits of the group, and the starts that they allow. */
   readonly gate: StartGate;
+  readonly types: TypeGates;
+  readonly places: BatchPlaces;
   /** Number of stored rows that wait for their time, their retry, their key or another run of their task. */
   waiting: number;
   /** Grows whenever the group may have got a run of the type lts.wait, also when it is loaded. */
@@ -144,6 +149,7 @@ export class OwnedGroups {
   total = 1;
   /** The last rewind of the store. Known before a partition is adopted. */
   rewind: RewindRecord = rewindRecordOf(undefined);
+  readonly #clock: Pick<Clock, 'monotonic'>;
   readonly #readyInMemory: number;
   readonly #few: TestSizes | undefined;
   /** Halted tasks with their numbers of halts, by group. Loading the partition does not change them. */
@@ -153,7 +159,8 @@ export class OwnedGroups {
    * @param readyInMemory maximum number of ready rows in memory over all groups
    * @param few sizes for tests
    */
-  constructor(readyInMemory: number, few?: TestSizes) {
+  constructor(readyInMemory: number, few?: TestSizes, clock: Pick<Clock, 'monotonic'> = systemClock) {
+    this.#clock = clock;
     this.#readyInMemory = readyInMemory;
     this.#few = few;
   }
@@ -169,7 +176,7 @@ export class OwnedGroups {
       confirmedAt: Number.NEGATIVE_INFINITY,
     });
     for (const { nodeGroup, waiting, ready, limits, keys } of loaded.groups) {
-      const group = this.#make(nodeGroup, held.partition, ready === 0);
+      const group = this.#make(nodeGroup, held.partition, ready === 0, this.#clock.monotonic());
       group.waiting = waiting;
       group.waitArrivals = waiting;
       group.readyCount = ready;
@@ -225,24 +232,28 @@ export class OwnedGroups {
     this.executions.set(row.id, execution);
     const group = this.group(row.nodeGroup, partition);
     group.executing++;
+    group.types.count(row.type, 1);
     group.started++;
     return execution;
   }
 
   /** Removes an attempt that is over or that the store does not have. */
-  end({ id, nodeGroup, partition, waitsForParts, policy }: Execution): void {
+  end({ id, nodeGroup, partition, type, waitsForParts, policy }: Execution): void {
     if (!this.executions.delete(id)) return;
     this.runningParts.remove(policy.parent, policy.origin);
     const group = this.group(nodeGroup, partition);
     group.executing--;
     if (waitsForParts) group.waitingForParts--;
+    else group.types.count(type, -1);
   }
 
   /** Records the worker's report that an attempt only waits for its parts. */
   waitForParts(execution: Execution): void {
     if (execution.waitsForParts) return;
     execution.waitsForParts = true;
-    this.group(execution.nodeGroup, execution.partition).waitingForParts++;
+    const group = this.group(execution.nodeGroup, execution.partition);
+    group.waitingForParts++;
+    group.types.count(execution.type, -1);
   }
 
   /** Forgets a partition that is not owned any more. */
@@ -251,6 +262,7 @@ export class OwnedGroups {
     for (const [name, group] of this.groups) {
       if (group.partition !== partition) continue;
       group.gate.close();
+      group.types.close();
       this.groups.delete(name);
     }
     for (const [id, execution] of this.executions) {
@@ -279,7 +291,7 @@ export class OwnedGroups {
    * changes to them have no effect.
    */
   group(name: string, partition: number): GroupQueue {
-    return this.groups.get(name) ?? this.#make(name, partition, true);
+    return this.groups.get(name) ?? this.#make(name, partition, true, -Infinity);
   }
 
   /** Applies new limits. A group that may start few jobs keeps few in memory. */
@@ -339,7 +351,7 @@ export class OwnedGroups {
     return partition.epoch * fencesPerEpoch + ++partition.fences;
   }
 
-  #make(name: string, partition: number, complete: boolean): GroupQueue {
+  #make(name: string, partition: number, complete: boolean, unusedSince: number): GroupQueue {
     const share = Math.floor(this.#readyInMemory / (this.groups.size + 1));
     const capacity = this.#few?.ready ?? Math.min(4_096, Math.max(minRowsInMemory, share));
     const group: GroupQueue = {
@@ -347,6 +359,8 @@ export class OwnedGroups {
       partition,
       ready: new ReadySet(capacity, complete, this.#few?.further),
       gate: new StartGate(),
+      types: new TypeGates(unusedSince),
+      places: new BatchPlaces((id) => this.executions.get(id)?.waitsForParts === true),
       waiting: 0,
       waitArrivals: 0,
       heldByKey: 0,

@@ -1,7 +1,9 @@
+import { liveStates } from '../../../../shared/job/run-states.ts';
 import type { InstanceState } from '../../store/instance-state.ts';
 import { partIds } from '../../../../shared/workflow/part-id.ts';
 import type { IdPage, InstanceRow, PartOutline, WithStatus } from '../../store/status-store.ts';
 import { partsTask } from '../../store/task-key.ts';
+import type { GroupQueue } from './owned-groups.ts';
 
 /** Reads the parts of a run that are in these states, or all. A page without rows may have a next one. */
 export async function* partPages(
@@ -17,6 +19,11 @@ export async function* partPages(
     yield rows;
     end = nextBefore;
   }
+}
+
+/** Resolves when the owner knows which parts of a run have a place in their batch. */
+export function loadPlaces(store: WithStatus<'listByIds'>, { name, places }: GroupQueue, runId: string): Promise<void> {
+  return places.load(runId, (id) => partPages(store, { id, nodeGroup: name }, liveStates));
 }
 
 /** Reads the outlines of all parts of a run, page by page. */

@@ -1,4 +1,5 @@
 import { FurtherRows, type FurtherSizes } from './further-rows.ts';
+import { ParkedParts } from './parked-parts.ts';
 import { RowsAside } from './ready-aside.ts';
 import type { ReadyKey, ReadyRow } from '../../store/queue-rows.ts';
 import { compareReady, endOfOrder } from '../../store/ready-key.ts';
@@ -26,6 +27,8 @@ export class ReadySet {
   readonly further: FurtherRows;
   /** Rows that were taken and could not start. `size` does not count them. */
   readonly aside = new RowsAside();
+  /** Rows that were taken and have found no place in their batch. `size` does not count them either. */
+  readonly parked = new ParkedParts();
 
   /**
    * @param max highest possible capacity
@@ -96,6 +99,7 @@ export class ReadySet {
     for (const row of rows) {
       // The boundary may have moved back before a row that was set aside.
       if (this.aside.size > 0) this.aside.remove(row.seq);
+      if (this.parked.size > 0) this.parked.remove(row.seq);
       if (!isHalted(row)) this.#place(row);
     }
     const last = rows[rows.length - 1];
@@ -157,7 +161,7 @@ export class ReadySet {
   /** Removes a row. Returns false if it is not in memory. */
   remove(seq: number): boolean {
     const at = this.#rows.findIndex((row, index) => index >= this.#head && row.seq === seq);
-    const wasAside = this.aside.remove(seq);
+    const wasAside = [this.aside.remove(seq), this.parked.remove(seq)].includes(true);
     if (at < 0) return this.further.remove(seq) || wasAside;
     this.#cut(at, 1);
     return true;
@@ -169,6 +173,7 @@ export class ReadySet {
     this.#head = 0;
     this.#demands.clear();
     this.aside.clear();
+    this.parked.clear();
     this.#boundary = undefined;
     this.#complete = false;
     this.further.reset(false);

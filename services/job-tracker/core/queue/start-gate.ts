@@ -5,7 +5,7 @@ import { burstOf, type GroupLimits } from '../../store/group-limits.ts';
 export type ReachedLimit = 'maxRunning' | 'startsPerSecond';
 
 /**
- * Limits the starts of one group. Starts that `startsPerSecond` did not use are saved for `burstMs`, and at least
+ * Limits the starts of one group, or of one type in it. Starts that `startsPerSecond` did not use are saved for `burstMs`, and at least
  * until there is one. The gate begins with none, so that neither a takeover nor another rate allows a second burst.
  */
 export class StartGate {
@@ -28,11 +28,12 @@ export class StartGate {
     return this.#limits.maxRunning !== undefined || this.#limits.startsPerSecond !== undefined;
   }
 
-  set(limits: GroupLimits): void {
+  /** @param unusedSince monotonic time from which a new rate has saved starts. Default: its first use. */
+  set(limits: GroupLimits, unusedSince?: number): void {
     // A change of another limit keeps the saved starts.
     if (limits.startsPerSecond !== this.#limits.startsPerSecond) {
       this.#gathered = 0;
-      this.#countedAt = undefined;
+      this.#countedAt = unusedSince;
       this.#ofOtherRate = this.starting;
     }
     this.#limits = limits;

@@ -21,7 +21,7 @@ import type { FeedbackRow, StoredLogRow } from '../../store/log-and-feedback-row
 import type { AttemptRow, InstanceRow } from '../../store/status-store.ts';
 import { fitText } from './fit-texts.ts';
 import { adoptionPause } from '../../store/group-limits.ts';
-import { pauseEndOf, toLimits } from './limit-views.ts';
+import { declaredLimitsOf, pauseEndOf, toLimits } from './limit-views.ts';
 
 /** Converts a stored instance to its message. Progress is only known to the owner's memory. */
 export function toInstance(row: RunWithPeriod, groups: OwnedGroups): Instance {
@@ -62,6 +62,8 @@ export function toInstance(row: RunWithPeriod, groups: OwnedGroups): Instance {
     scheduled_time: row.scheduledAt,
     parent: row.parent ?? '',
     ...(row.erased && { erased: true }),
+    ...(row.fromType && { type_rules: row.fromType }),
+    ...(row.inheritsAtMostOnce && { inherits_at_most_once: true }),
     truncated: isTruncated(row.message),
   };
 }
@@ -146,6 +148,7 @@ export function toQueue(
     feedback_unclaimed_since: unclaimedSince,
     ...(limits === undefined ? {} : { limits }),
     ...pauseEndOf(group),
+    ...declaredLimitsOf(directory.ofGroup(name)),
     ...(group?.gate.limits.pausedUntil === adoptionPause && { paused_by_adoption: true }),
   };
 }

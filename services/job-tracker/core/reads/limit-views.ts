@@ -4,11 +4,29 @@ import type { GroupLimits as GroupLimitsView } from '../../../../shared/grpc/gen
 import type { KeyLimits as KeyLimitsView } from '../../../../shared/grpc/generated/lts/v1/KeyLimits.ts';
 import type { SetGroupLimitsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/SetGroupLimitsRequest.ts';
 import type { SetKeyLimitsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/SetKeyLimitsRequest.ts';
+import type {
+  TypeLimits as TypeLimitsView,
+  TypeLimits__Output,
+} from '../../../../shared/grpc/generated/lts/v1/TypeLimits.ts';
 import { groupCheck, groupForm, requiredKeyCheck } from '../../../../shared/job/job-names.ts';
-import { type FieldCheck, whole } from '../../../../shared/job/field-checks.ts';
-import { groupLimitChecks, keyLimitChecks, noLimit } from '../../../../shared/job/limit-fields.ts';
+import { type FieldCheck, texts, whole } from '../../../../shared/job/field-checks.ts';
+import {
+  groupLimitChecks,
+  keyLimitChecks,
+  maxLimitedTypes,
+  noLimit,
+  typeLimitChecks,
+} from '../../../../shared/job/limit-fields.ts';
 import type { GroupQueue } from '../queue/owned-groups.ts';
-import { type LimitChange, splitPause, timedPauseEnd, unevenBurstMs } from '../../store/group-limits.ts';
+import type { DeclaredTypes } from '../dispatch/declared-types.ts';
+import {
+  type GroupLimits,
+  type LimitChange,
+  splitPause,
+  timedPauseEnd,
+  type TypeLimitChange,
+  unevenBurstMs,
+} from '../../store/group-limits.ts';
 import type { KeyLimitChange, KeyLimits } from '../../store/key-store.ts';
 
 /** Returns the members that are not undefined, or undefined if there is none. */
@@ -33,7 +51,25 @@ export function toLimits(group: Pick<GroupQueue, 'gate' | 'keyLimits'> | undefin
     erase_after: limits.eraseAfterMs,
     keep_for: limits.keepMs,
     keep_failed_for: limits.keepFailedMs,
+    types: toTypeLimits(limits.types ?? []),
   });
+}
+
+/** Returns the limits that workers declare for their types, as a field of a reply. */
+export function declaredLimitsOf({ declared }: { declared: DeclaredTypes }): {
+  declared_limits?: Record<string, TypeLimitsView>;
+} {
+  return given({ declared_limits: toTypeLimits(Array.from(declared, ([type, { limits }]) => [type, limits])) }) ?? {};
+}
+
+function toTypeLimits(types: NonNullable<GroupLimits['types']>): Record<string, TypeLimitsView> | undefined {
+  const views = types.map(([type, { maxRunning, startsPerSecond, isPaused }]) => [
+    type,
+    given({ max_running: maxRunning, starts_per_second: startsPerSecond, paused: isPaused }),
+  ]);
+  return given(Object.fromEntries(views) as Record<string, TypeLimitsView>) as
+    | Record<string, TypeLimitsView>
+    | undefined;
 }
 
 /** Returns the end of a timed pause as a field of a reply. */
@@ -56,7 +92,11 @@ export function toLimitChange(
   if (pauseMs !== undefined) whole(1, 366 * 86_400_000, ' ms')(pauseMs, 'pause_for');
   if (pauseMs && limits?.paused === false)
     throw invalidField('pause_for', 'pause_for contradicts paused: false; leave out one');
+  const types = toTypeChanges(limits?.types ?? {});
+  if (pauseMs && types)
+    throw invalidField('pause_for', 'pause_for pauses the whole group; change its types in another call');
   const change = given({
+    types,
     backlog: checked(groupLimitChecks, limits, 'backlog'),
     maxRunning: checked(groupLimitChecks, limits, 'max_running'),
     startsPerSecond: checked(groupLimitChecks, limits, 'starts_per_second'),
@@ -75,8 +115,23 @@ export function toLimitChange(
   if (change !== undefined) return change;
   throw new LtsError(
     'INVALID_ARGUMENT',
-    'limits names no limit; set backlog, max_running, starts_per_second, paused or a limit for each key',
+    'limits names no limit; set backlog, max_running, starts_per_second, paused, a limit for each key or one of a type',
   );
+}
+
+function toTypeChanges(types: Record<string, TypeLimits__Output>): LimitChange['types'] {
+  texts(maxLimitedTypes)(Object.keys(types), 'limits.types');
+  const changes = Object.entries(types).map(([type, limits]): [string, TypeLimitChange] => {
+    const field = `limits.types.${type}`;
+    const change = given({
+      maxRunning: checked(typeLimitChecks, limits, 'max_running', field),
+      startsPerSecond: checked(typeLimitChecks, limits, 'starts_per_second', field),
+      isPaused: trueOrRemoved(limits.paused),
+    });
+    if (change !== undefined) return [type, change];
+    throw invalidField(field, `${field} names no limit; set max_running, starts_per_second or paused`);
+  });
+  return changes.length === 0 ? undefined : new Map(changes);
 }
 
 /** Converts a request to a change of the own limits of a key. Throws INVALID_ARGUMENT. */
@@ -107,8 +162,9 @@ function checked<Name extends string>(
   checks: Record<Name, FieldCheck>,
   limits: { [name in NoInfer<Name>]?: unknown } | null,
   name: NoInfer<Name>,
+  field = 'limits',
 ): number | null | undefined {
   const value = limits?.[name];
   if (value === undefined) return undefined;
-  return value === noLimit ? null : (checks[name](value, `limits.${name}`) as number);
+  return value === noLimit ? null : (checks[name](value, `${field}.${name}`) as number);
 }

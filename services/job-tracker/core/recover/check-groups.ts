@@ -64,7 +64,7 @@ export class GroupCheck {
       });
     }
     // Pending starts have left the set but still count as ready. Direct starts were never in it.
-    const missing = group.readyCount - ready.size - ready.aside.size - gate.starting;
+    const missing = group.readyCount - ready.size - ready.aside.size - ready.parked.size - gate.starting;
     if (!ready.whole || group.refilling || missing <= 0 || this.#groups.hasHalted(name)) return;
     this.#findings.add(`missing ${missing}`, () => {
       this.#repairs.count('READY_ROWS', { group: name, missing });

@@ -2,7 +2,10 @@ import type { StartCheck } from '../../../../shared/access/job-rights.ts';
 import { checkDeclaredJobs } from '../../../../shared/definitions/checks.ts';
 import { LtsError, toLtsError } from '../../../../shared/errors/lts-error.ts';
 import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
-import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { withoutZeroRules } from '../../../../shared/job/type-rules.ts';
+import { withJobs } from '../../../../shared/workflow/with-jobs.ts';
+import { jobOfSchedule } from '../../store/open-rules.ts';
+import type { Job, Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
 import type { ReceivedOf } from '../../../../shared/grpc/methods.ts';
 import { withoutSecrets } from '../../../../shared/job/built-in-jobs.ts';
 import { refuseSchedulerFields } from '../../../../shared/job/check-job.ts';
@@ -115,7 +118,7 @@ export class DeclaredSchedules {
   async #stepOf(job: Job__Output): Promise<Step> {
     const { node_group: nodeGroup, task_id: task } = job;
     const row = await this.#deps.store.status.findSchedule(nodeGroup, task);
-    const stored = row?.job && decodeJob(row.job);
+    const stored = row?.job && jobOfSchedule(row.policy, row.job);
     const merged = stored && this.#keepsEdits ? this.#withEdits(job, stored) : job;
     const step = await this.#stepTo(merged ?? job, job, stored, row?.state === 'SUSPENDED');
     if (merged === undefined) step.change.warnings.push(editsConflict);
@@ -290,7 +293,17 @@ export async function refuseSingleJob(store: WithStatus<'findInstance'>, job: Jo
 
 /** Hidden values do not count: a new password must not bring back a schedule that has ended. */
 export function hashOf(job: Job__Output): string {
-  return hashOfValue(definitionOf(withoutSecrets(job)), 16);
+  // Stored hashes leave out each 0, and must still match.
+  return hashOfValue(withoutZeros(definitionOf(withoutSecrets(job))), 16);
+}
+
+function withoutZeros(job: Job): Job {
+  const { priority, ...others } = withoutZeroRules(job);
+  return {
+    ...others,
+    ...(priority && { priority }),
+    ...(job.workflow && { workflow: withJobs(job.workflow, withoutZeros) }),
+  };
 }
 
 /**

@@ -1,6 +1,6 @@
 /** Serves PutSchedule: makes one schedule without an owner exist as given. It writes no entry of the catalog. */
 import { LtsError } from '../../../../shared/errors/lts-error.ts';
-import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import { jobOfSchedule } from '../../store/open-rules.ts';
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
 import type { ReplyOf } from '../../../../shared/grpc/methods.ts';
 import { withEveryIndex } from '../../../../shared/job/new-input/every-index.ts';
@@ -34,7 +34,7 @@ export async function putSchedule(
       `schedule ${task} of group ${nodeGroup} belongs to ${owner}; use another task_id, or let that owner drop it first`,
     );
   const row = await deps.store.status.findSchedule(nodeGroup, task);
-  const stored = row?.job && decodeJob(row.job);
+  const stored = row?.job && jobOfSchedule(row.policy, row.job);
   if (stored && isSameTypeOnly && stored.type !== job.type)
     throw new LtsError(
       'INVALID_ARGUMENT',

@@ -5,7 +5,7 @@ import { encodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
 import { requireAccepted } from '../../../../shared/grpc/submit-refusal.ts';
 import type { Values } from '../../../../shared/job/field-checks.ts';
-import { givenFields } from '../../../../shared/job/given-fields.ts';
+import { givenFields, zeroIsValue } from '../../../../shared/job/given-fields.ts';
 import { changeableFields, jobFieldNamed } from '../../../../shared/job/job-fields.ts';
 import type { Admission } from '../../core/admit/admission.ts';
 import type { KeptBy } from '../../core/admit/submission.ts';
@@ -63,7 +63,9 @@ export async function updateSchedule(
   changed: readonly string[],
 ): Promise<string[] | undefined> {
   // A named timing field would move the next fire. Content that is not named would count as hidden.
-  const fields = changeableFields.filter((name) => changed.includes(name) || jobFieldNamed(name)?.kind === 'content');
+  const fields = changeableFields.filter(
+    (name) => changed.includes(name) || zeroIsValue.has(name) || jobFieldNamed(name)?.kind === 'content',
+  );
   const { node_group: nodeGroup, task_id: taskId } = job;
   try {
     const order = { nodeGroup, taskId, instanceId: id, change: job, fields, version: 0, checkStart: requireSameEpoch };

@@ -25,6 +25,7 @@ import { page } from '../../store/page.ts';
 import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 import { markRun } from './journals.ts';
 import { type RunStateDeps, saveCheckpoint } from '../waiting/run-state.ts';
+import { jobWithRules } from '../../store/open-rules.ts';
 
 export type KeptJournalDeps = RunStateDeps & { store: WithStatus<'listChunks' | 'listMessages'> };
 
@@ -43,7 +44,7 @@ export async function loadJournal(deps: KeptJournalDeps, execution: Execution): 
   await pipeline.barrier();
   const row = await store.status.findInstance({ id: execution.id });
   if (row === undefined) throw new LtsError('ATTEMPT_OVER', `run ${execution.id} is not stored any more`);
-  const job = decodeJob(row.job ?? Buffer.alloc(0));
+  const job = jobWithRules(row);
   const checkpoint = readJournal(row.runState?.checkpoint);
   if (row.runState?.checkpoint && checkpoint === undefined) return failure(foreignCheckpointText);
   if (checkpoint === undefined && job.repeats !== '' && (await lacksEarlierRun(store, row)))
@@ -101,7 +102,7 @@ export class KeptJournal {
     this.#deps = deps;
     this.#execution = execution;
     this.required = resumed.required;
-    this.job = { on_worker_loss: job.on_worker_loss, max_retry_times: job.max_retry_times };
+    this.job = { on_worker_loss: job.on_worker_loss, max_retry_times: job.max_retry_times ?? 0 };
     this.#fields = { ...resumed.fields, saves: checkpoint?.saves ?? 0 };
     this.#records = new JournalRecords(checkpoint, entries);
     // A retry stores these with its first step. Until then, each of its attempts comes to the same required steps.

@@ -6,6 +6,8 @@
  * a full backlog, holds the watermark of that group only. A pass that finds nothing moves it in memory.
  */
 import { type Failure, failureInput } from '../../../../shared/definitions/failure.ts';
+import { rulesIn } from '../../../../shared/job/run-rules.ts';
+import type { JobRules } from '../../../../shared/job/type-rules.ts';
 import { shownState } from '../../core/queue/stored-journal.ts';
 import { messageOf } from '../../../../shared/errors/lts-error.ts';
 import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
@@ -234,12 +236,12 @@ export class FailureHandlers {
       ...(typeof handler.undoes === 'boolean' && { undoes: handler.undoes }),
     };
     const { payload, whole_payload, content_type, ext_params, trace_parent, trace_state, limit_key } = job;
-    const { node_group, handler_type: type, max_retry_times, retry_policy } = handler;
+    const { node_group, handler_type: type } = handler;
     const inputs = { [failureInput]: JSON.stringify(failure) };
     const name = { instance_id: id, task_id: `failure:${run.id}`, node_group, type };
     const content = { payload, whole_payload, content_type, ext_params, inputs, trace_parent, trace_state };
     const [result = {}] = await admission.submit(
-      [encodeJob({ ...name, ...content, limit_key, max_retry_times, retry_policy })],
+      [encodeJob({ ...name, ...content, limit_key, ...(rulesIn(handler) as JobRules) })],
       false,
       'scheduler',
     );

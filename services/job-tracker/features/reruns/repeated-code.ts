@@ -7,6 +7,7 @@ import { type ObstacleStore, runElsewhere, succeededAlone, wasCutInWork } from '
 import { hasParts, partPages } from '../../core/queue/part-pages.ts';
 import { numberForm } from '../../../../shared/workflow/part-id.ts';
 import { type PlanRow, remark } from '../../../../shared/rerun/plan.ts';
+import { isAtMostOnce } from '../../store/open-rules.ts';
 import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 
 const maxReadParts = 50;
@@ -18,7 +19,7 @@ export async function repeatedCode(
   job: Job__Output,
   isDurable: boolean,
 ): Promise<PlanRow[]> {
-  if (job.on_worker_loss !== 'ON_WORKER_LOSS_FAIL' || job.workflow) return [];
+  if (!isAtMostOnce(job, row) || job.workflow) return [];
   if (isDurable) {
     const last = (await store.status.listAttempts(row.id)).at(-1);
     return remark(

@@ -10,6 +10,7 @@ import { explainSeparation } from '../status/explain/explain-separation.ts';
 import { explainReady, holdingLimit } from '../status/explain/explain.ts';
 import { stateOf } from '../status/nodes/node-list.ts';
 import { splitPause, timedPauseEnd } from '../../store/group-limits.ts';
+import type { ReadyRow } from '../../store/queue-rows.ts';
 import type { Finding, Problem } from './problem.ts';
 import { ruleFor } from '../../store/run-marks.ts';
 
@@ -48,10 +49,12 @@ export function queueFindings(
 
 function waitFindings(group: GroupQueue, workers: GroupWorkers, clock: Clock): Finding[] {
   const { name, readyCount: count } = group;
-  const since = oldestReadyAt(group);
-  if (since === undefined || clock.now() - since <= stuckMs) return [];
   const [aside] = group.ready.aside.firstRows();
-  const first = group.ready.first() ?? aside;
+  const { since, first } =
+    group.types.limited.size === 0
+      ? { since: oldestReadyAt(group), first: group.ready.first() ?? aside }
+      : oldestWithoutLimit(group, workers);
+  if (since === undefined || clock.now() - since <= stuckMs) return [];
   const causes = first && explainReady({ ...first, nodeGroup: name }, ruleFor(first.policy), workers);
   const { reason = '', message = '' } =
     causes?.[0] ?? holdingLimit(group, clock) ?? explainSeparation(aside, workers) ?? {};
@@ -69,6 +72,20 @@ function waitFindings(group: GroupQueue, workers: GroupWorkers, clock: Clock): F
     { ...found, kind: 'BACKLOG_OLD', since },
     ...(workerReasons.includes(String(reason)) ? [{ ...found, kind: 'NO_WORKER' } as const] : []),
   ];
+}
+
+/** Returns the oldest ready row in memory whose wait no limit of its type explains. */
+function oldestWithoutLimit(
+  { ready, types }: GroupQueue,
+  workers: GroupWorkers,
+): { since: number | undefined; first: ReadyRow | undefined } {
+  const [first] = [...ready.aside.firstRows(), ...ready.firstRows(), ...ready.further.rows]
+    .filter(({ type }) => {
+      const gate = types.limited.get(type);
+      return gate === undefined || !(splitPause(gate.limits).isPaused || workers.canRun(type));
+    })
+    .toSorted((a, b) => a.dueAt - b.dueAt);
+  return { since: first?.dueAt, first };
 }
 
 export function workerFindings(worker: Worker): Finding[] {

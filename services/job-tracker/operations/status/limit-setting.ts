@@ -1,3 +1,5 @@
+import { isDeepStrictEqual } from 'node:util';
+import { maxLimitedTypes } from '../../../../shared/job/limit-fields.ts';
 import type { GroupLimits as GroupLimitsView } from '../../../../shared/grpc/generated/lts/v1/GroupLimits.ts';
 import type { Clock } from '../../../../shared/time/clock.ts';
 import { LtsError } from '../../../../shared/errors/lts-error.ts';
@@ -27,7 +29,7 @@ export interface LimitSettingDeps {
 }
 
 /**
- * Changes the limits of groups and keys: first in the store, then in memory. Changes run one at a time, each on top of
+ * Changes the limits of groups, types and keys: first in the store, then in memory. Changes run one at a time, each on top of
  * the one before.
  */
 export class LimitSetting {
@@ -132,18 +134,40 @@ export class LimitSetting {
 
 /** Throws VERSION_CONFLICT if the caller expects other limits than the stored ones. */
 function requireExpected(expected: object | null | undefined, stored: object = {}): void {
-  // A decoded message has `_name` beside each optional field.
-  const textOf = (limits: object): string =>
-    Object.entries(limits)
-      .flatMap(([name, value]) => (name.startsWith('_') || value === undefined ? [] : `${name} ${value}`))
-      .toSorted()
-      .join();
-  if (expected && textOf(expected) !== textOf(stored))
+  if (expected && !isDeepStrictEqual(setLimitsOf(expected), setLimitsOf(stored)))
     throw new LtsError('VERSION_CONFLICT', 'somebody else has just changed these limits; look again');
 }
 
+/** Returns the limits that are set, as a flat map. A decoded message has `_name` beside each optional field. */
+function setLimitsOf({ types = {}, ...limits }: { types?: Record<string, object> }): Map<string, unknown> {
+  const entriesOf = (values: object, prefix: string): [string, unknown][] =>
+    Object.entries(values).flatMap(([name, value]) =>
+      name.startsWith('_') || value === undefined ? [] : [[prefix + name, value]],
+    );
+  return new Map([
+    ...entriesOf(limits, ''),
+    ...Object.entries(types).flatMap(([type, each]) => entriesOf(each, `${type} `)),
+  ]);
+}
+
+/** Throws INVALID_ARGUMENT if too many types would have limits. */
+function changedTypes(before: GroupLimits['types'], changes: LimitChange['types'] = new Map()): GroupLimits['types'] {
+  const types = new Map(before);
+  for (const [type, change] of changes) {
+    const kept = Object.entries({ ...types.get(type), ...change }).filter(([, value]) => value !== null);
+    if (kept.length === 0) types.delete(type);
+    else types.set(type, Object.fromEntries(kept));
+  }
+  if (types.size > maxLimitedTypes)
+    throw new LtsError(
+      'INVALID_ARGUMENT',
+      'more than 1,000 types of the group would have edited limits; remove some first',
+    );
+  return types.size === 0 ? undefined : [...types].toSorted(([a], [b]) => (a < b ? -1 : 1));
+}
+
 function changed(before: GroupLimits, change: LimitChange): GroupLimits {
-  const pick = (name: keyof GroupLimits): number | undefined =>
+  const pick = (name: Exclude<keyof GroupLimits, 'types'>): number | undefined =>
     change[name] === undefined ? before[name] : (change[name] ?? undefined);
   const known = splitPause(before);
   const maxRunning = change.maxRunning === undefined ? known.maxRunning : (change.maxRunning ?? undefined);
@@ -158,6 +182,7 @@ function changed(before: GroupLimits, change: LimitChange): GroupLimits {
     eraseAfterMs: pick('eraseAfterMs'),
     keepMs: pick('keepMs'),
     keepFailedMs: pick('keepFailedMs'),
+    types: changedTypes(before.types, change.types),
     pausedUntil: change.isPaused === undefined ? before.pausedUntil : newEnd,
   };
 }

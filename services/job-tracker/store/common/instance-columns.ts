@@ -67,6 +67,9 @@ export function toInstanceRow(
   if (policy.waitNumber !== undefined) row.waitNumber = policy.waitNumber;
   if (policy.origin !== undefined) row.origin = policy.origin;
   if (policy.inherited !== undefined) row.inherited = policy.inherited;
+  if (policy.fromType !== undefined) row.fromType = policy.fromType;
+  if (policy.inheritsAtMostOnce) row.inheritsAtMostOnce = true;
+  if (policy.maxParallel !== undefined) row.maxParallel = policy.maxParallel;
   if (policy.step) row.step = true;
   if (policy.erased) row.erased = true;
   if (data.lastWorker !== null) row.lastAttempt = { worker: data.lastWorker, assignedAt: data.assignedAt ?? 0 };

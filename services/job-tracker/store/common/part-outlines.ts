@@ -45,6 +45,7 @@ export function toOutline(id: string, data: OutlineColumns): PartOutline {
     parent,
     type: data.type,
     origin: policyOf(data.policy).origin,
+    maxParallel: policyOf(data.policy).maxParallel,
     finalState: data.state === null ? undefined : stateOf(data.state),
     isAtMostOnce: policyOf(data.policy).failOnLoss,
     hadCheckpoint: Boolean(data.hadCheckpoint),

@@ -4,9 +4,14 @@
  */
 import { ruleOf } from '../placement-rule.ts';
 import type { RetryLaw } from '../../../../shared/job/ends/retry-delay.ts';
+import { allRulesOpen } from '../open-rules.ts';
 import type { RunPolicy } from '../queue-rows.ts';
 
 const defaults: RunPolicy = Object.freeze({ maxRetryTimes: 0, timeoutMs: 0, maxLost: 3, failOnLoss: false });
+
+/** The policy of a job that sets nothing. Most jobs have it, so its text is short. */
+const plain: RunPolicy = Object.freeze({ ...defaults, open: allRulesOpen });
+const plainText = '[]';
 
 /** The last policy with a text, which many jobs in a row may share. */
 let last = { policy: defaults, text: '' };
@@ -18,7 +23,7 @@ export function policyText(policy: RunPolicy): string {
 }
 
 function textOf(policy: RunPolicy): string {
-  if (isDefault(policy)) return '';
+  if (isSame(policy, policy.open === undefined ? defaults : plain)) return policy.open === undefined ? '' : plainText;
   const { maxRetryTimes, timeoutMs, maxLost, failOnLoss, retry, placement, ...members } = policy;
   const head = [maxRetryTimes, timeoutMs, maxLost, failOnLoss ? 1 : 0];
   const more: Further[] = Object.values(members).some((value) => value !== undefined) ? [members] : [];
@@ -26,8 +31,8 @@ function textOf(policy: RunPolicy): string {
   return JSON.stringify(retry === undefined && more.length === 0 ? head : [...head, retry ?? null, ...more]);
 }
 
-function isDefault(policy: RunPolicy): boolean {
-  for (const name in policy) if (policy[name as keyof RunPolicy] !== defaults[name as keyof RunPolicy]) return false;
+function isSame(policy: RunPolicy, usual: RunPolicy): boolean {
+  for (const name in policy) if (policy[name as keyof RunPolicy] !== usual[name as keyof RunPolicy]) return false;
   return true;
 }
 
@@ -48,6 +53,7 @@ const parsed = new Map<string, RunPolicy>();
 /** Parses a stored policy. The result is shared and must not be changed. */
 export function policyOf(text: string | null): RunPolicy {
   if (text === null || text === '') return defaults;
+  if (text === plainText) return plain;
   const known = parsed.get(text);
   if (known !== undefined) return known;
   const [maxRetryTimes, timeoutMs, maxLost, failOnLoss, retry, ...more] = JSON.parse(text) as StoredPolicy;

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { decodeJob, readGivenFields } from '../../../../shared/grpc/codecs/job-codec.ts';
 import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
 import { keyDepthOf } from '../../../../shared/workflow/passed-root.ts';
+import { withoutZeroRules } from '../../../../shared/job/type-rules.ts';
 import { withJobs } from '../../../../shared/workflow/with-jobs.ts';
 import { dataHashOf, erasedJob, isErasedJob } from './erased-job.ts';
 import { hashedTaskIds } from '../../../../shared/job/names/hashed-names.ts';
@@ -34,7 +35,7 @@ function mayLackKeys(bytes: Buffer): boolean {
 /**
  * Returns a job without the fields in which the same part may differ: its known result depends on whether the earlier
  * run is still there, several parts may add it, and workers before 0.15.0 name no root run. Any job may be
- * sent again in another trace, or by a library of another release, which may mend its texts, name its original task id, or set `whole_payload`.
+ * sent again in another trace, or by a library of another release, which may mend its texts, name its original task id, set `whole_payload`, or write 0 for an unset rule.
  */
 function contentOf(bytes: Buffer, ignoresKeys = false): { task_id: string; parent: object | null } {
   const {
@@ -45,7 +46,10 @@ function contentOf(bytes: Buffer, ignoresKeys = false): { task_id: string; paren
     original_task_id: _original,
     parent,
     ...content
-  } = withFields(decodeJob(withValidText(bytes)), { whole_payload: false, ...(ignoresKeys && { limit_key: '' }) });
+  } = withFields(withoutZeroRules(decodeJob(withValidText(bytes))), {
+    whole_payload: false,
+    ...(ignoresKeys && { limit_key: '' }),
+  });
   return { ...content, parent: parent && { ...parent, added_by: '' } };
 }
 

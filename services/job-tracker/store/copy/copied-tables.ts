@@ -59,9 +59,10 @@ export const copiedTables: readonly CopiedTable[] = [
       ['erase_after_ms', 'bigint'],
       ['keep_ms', 'bigint'],
       ['keep_failed_ms', 'bigint'],
+      ['type_limits', 'text'],
     ],
     select:
-      'SELECT group_id, name, part_of(name), backlog, max_running, starts_per_second, burst_ms, paused_until, erase_after_ms, keep_ms, keep_failed_ms FROM node_group',
+      'SELECT group_id, name, part_of(name), backlog, max_running, starts_per_second, burst_ms, paused_until, erase_after_ms, keep_ms, keep_failed_ms, type_limits FROM node_group',
   },
   {
     name: 'client_group',

@@ -6,6 +6,7 @@ export const enPolicies = {
     jitter: 'Jitter',
     timeout: 'Time limit',
     workerLoss: 'Lost worker',
+    maxLost: 'Lost attempts at most',
     priority: 'Priority',
     limitKey: 'Key',
     startWithin: 'Start within',
@@ -22,7 +23,15 @@ export const enPolicies = {
       ? `Previous ${length === 1 ? unit : `${length} ${unit}s`}`
       : `${length} ${unit}${length === 1 ? '' : 's'}, offset ${offset}`,
   doubling: (delay: string): string => `${delay}, doubling`,
-  atMostOnce: 'No new attempt',
+  noTimeout: 'None',
+  workerLoss: { ON_WORKER_LOSS_FAIL: 'No new attempt', ON_WORKER_LOSS_REQUEUE: 'New attempt' } as Readonly<
+    Record<string, string>
+  >,
+  sources: {
+    job: (rule: string): string => `${rule} (as submitted)`,
+    type: (rule: string): string => `${rule} (from its type)`,
+    run: (rule: string): string => `${rule} (from the run that has added it)`,
+  },
   blocking: {
     BLOCKING_STRATEGY_SERIAL: 'Queued',
     BLOCKING_STRATEGY_COVER_EARLY: 'Previous one cancelled',

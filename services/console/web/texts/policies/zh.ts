@@ -8,6 +8,7 @@ export const zhPolicies = {
     jitter: '抖动',
     timeout: '超时时间',
     workerLoss: '执行节点丢失',
+    maxLost: '最多丢失次数',
     priority: '优先级',
     limitKey: '键',
     startWithin: '开始期限',
@@ -24,7 +25,13 @@ export const zhPolicies = {
     return offset === -length ? `前 ${length} ${name}` : `${length} ${name}，偏移 ${offset}`;
   },
   doubling: (delay) => `${delay}，逐次加倍`,
-  atMostOnce: '不再尝试',
+  noTimeout: '不限',
+  workerLoss: { ON_WORKER_LOSS_FAIL: '不再尝试', ON_WORKER_LOSS_REQUEUE: '重新尝试' },
+  sources: {
+    job: (rule) => `${rule}（提交时指定）`,
+    type: (rule) => `${rule}（来自任务类型）`,
+    run: (rule) => `${rule}（来自添加它的运行）`,
+  },
   blocking: {
     BLOCKING_STRATEGY_SERIAL: '排队等待',
     BLOCKING_STRATEGY_COVER_EARLY: '取消上一次',

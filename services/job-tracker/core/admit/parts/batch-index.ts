@@ -21,6 +21,8 @@ export interface Member {
   /** Position in the order in which the names were first stored. */
   rank: number;
   batch?: Batch;
+  /** Whether it has `Parent.max_parallel`, so that the dispatcher lets it wait for a place. */
+  waitsForPlace?: boolean;
   /** For a part without a batch: the parts that it has added. */
   added?: Member[];
 }
@@ -29,6 +31,10 @@ export class Batch {
   readonly members: Member[] = [];
   /** Stored members whose end has not been read. */
   readonly open = new Set<Member>();
+  /** The open members that may count for `max_parallel`. */
+  readonly counted = new Set<Member>();
+  /** The other open members. They were last seen waiting for their time, their key or the limit of their type. */
+  readonly idle = new Set<Member>();
   /** Members that only an earlier run has: their id there, and the number of parts through which they were added. */
   readonly owed = new Map<Member, { id: string; depth: number }>();
   /** Members that `addParts` has stored. The store does not know their batch. */
@@ -55,9 +61,10 @@ export class BatchIndex {
   }
 
   /** Enters a part that this run has stored. */
-  enter(part: Pick<PartOutline, 'id' | 'taskId' | 'type' | 'origin' | 'addedBy'>): void {
+  enter(part: Pick<PartOutline, 'id' | 'taskId' | 'type' | 'origin' | 'addedBy' | 'maxParallel'>): void {
     const [member, name] = [this.#member(part), batchOf(part)];
     member.id = part.id;
+    member.waitsForPlace = part.maxParallel !== undefined;
     this.members.set(part.id, member);
     const adder = this.members.get(part.addedBy ?? '');
     const batch = member.batch ?? (name === undefined ? adder?.batch : this.batch(name));
@@ -70,6 +77,7 @@ export class BatchIndex {
     if (member.batch && !batch.owed.delete(member)) return;
     if (!member.batch) (member.batch = batch).members.push(member);
     batch.open.add(member);
+    batch.counted.add(member);
     for (const each of member.added ?? []) this.join(each, batch);
   }
 
@@ -127,7 +135,14 @@ export function enterCommitted(run: Execution | undefined, { id, taskId: key, ty
   knownIndexOf(run)?.then(
     (index) => {
       const addedBy = batchOf(policy) ? undefined : decodeJob(job).parent?.added_by;
-      index.enter({ id, taskId: namesOf(key, 0).taskId, type, origin: policy.origin, addedBy });
+      index.enter({
+        id,
+        taskId: namesOf(key, 0).taskId,
+        type,
+        origin: policy.origin,
+        addedBy,
+        maxParallel: policy.maxParallel,
+      });
     },
     () => undefined,
   );

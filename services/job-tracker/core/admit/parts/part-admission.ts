@@ -81,7 +81,7 @@ export class PartAdmission {
     const { root_run: root } = readJob(run.job ?? Buffer.alloc(0), true);
     const job = readJob(bytes, true);
     const scheduledAt = root?.scheduled_time ?? (run.scheduledAt || run.createdAt);
-    const adder: Adder = { ...run, scheduledAt, policy: { limitKey: run.limitKey } };
+    const adder: Adder = { ...run, scheduledAt, policy: { limitKey: run.limitKey, open: 0 } };
     return new Promise((resolve) => this.#admitWait({ job, bytes, adder }, resolve));
   }
 

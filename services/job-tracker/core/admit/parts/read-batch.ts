@@ -10,8 +10,8 @@ import { refuse, whole } from '../../../../../shared/job/field-checks.ts';
 import { groupCheck } from '../../../../../shared/job/job-names.ts';
 import { nameCheck } from '../../../../../shared/job/names/name-rule.ts';
 import { earlierRunGone } from '../../../../../shared/job/repeats.ts';
-import { liveStates } from '../../../../../shared/job/run-states.ts';
 import { isTruncated } from '../../../../../shared/text/truncated.ts';
+import type { Clock } from '../../../../../shared/time/clock.ts';
 import { maxParallelParts, originOfBatch } from '../../../../../shared/workflow/batches.ts';
 import type { Ownership } from '../../ownership/ownership.ts';
 import type { Execution, OwnedGroups } from '../../queue/owned-groups.ts';
@@ -19,17 +19,22 @@ import type { ObstacleStore } from '../../history/done-work.ts';
 import type { WithStatus } from '../../../store/status-store.ts';
 import type { Admission } from '../admission.ts';
 import { type Batch, batchIndexOf, type Member } from './batch-index.ts';
+import { type BatchWindow, nextOf, readUntilLive, roomIn } from './open-parts.ts';
 import { RefusedWork } from '../../history/refused-work.ts';
 
 export interface BatchDeps {
   store: ObstacleStore & WithStatus<'findInstances'>;
-  groups: Pick<OwnedGroups, 'executions'>;
+  groups: Pick<OwnedGroups, 'executions' | 'group'>;
+  clock: Clock;
   ownership: Pick<Ownership, 'require'>;
   admission: Pick<Admission, 'submit'>;
 }
 
 /** Parts in one commit or read. Other jobs of the group wait meanwhile. */
-const [copiesAtOnce, statesAtOnce, resultsAtOnce] = [125, 1_000, 250];
+const [copiesAtOnce, resultsAtOnce] = [125, 250];
+
+/** Number of stored parts that cannot begin yet, from which a generator is not read further. */
+const maxIdleParts = 10_000;
 
 export function readBatch(deps: BatchDeps, request: ReadBatchRequest__Output): Promise<ReadBatchResponse> {
   return answer(deps, request).catch((error: unknown) => {
@@ -64,13 +69,21 @@ async function answer(deps: BatchDeps, request: ReadBatchRequest__Output): Promi
   if (maxParallel > 0) run.givesPartsInTurns = true;
   run.partsWanted = request.has_more ? maxParallel : 0;
   batch.plannedSize = request.has_more ? Math.max(request.size, 0) : undefined;
+  const group = deps.groups.group(run.nodeGroup, run.partition);
+  const window = { group, batch, maxParallel, parent: run.id, origin: originOfBatch(name) };
   if (request.has_more) {
-    const room = await inTurn(batch, () => roomIn(deps, batch, maxParallel));
+    const room = await inTurn(batch, () => roomIn(deps, window, request.size > 0 ? Infinity : maxIdleParts));
     const [oldest] = batch.open;
     return { room, awaited_type: oldest?.type ?? '' };
   }
-  const parent = { instance_id, fencing_token, repeats: earlierIds[0] ?? '', origin: originOfBatch(name) };
-  await inTurn(batch, () => advance(deps, batch, parent, maxParallel));
+  const parent = {
+    instance_id,
+    fencing_token,
+    repeats: earlierIds[0] ?? '',
+    origin: window.origin,
+    ...(maxParallel > 0 && { max_parallel: maxParallel }),
+  };
+  await inTurn(batch, () => advance(deps, window, parent));
   const [live] = batch.open;
   // A cancel ends the parts before the worker learns of it.
   if (currentAttempt(deps, request) !== run || run.cancelling || live) return { awaited_type: live?.type ?? '' };
@@ -96,38 +109,23 @@ function currentAttempt({ ownership, groups }: BatchDeps, request: ReadBatchRequ
   throw new LtsError('ATTEMPT_OVER', `the attempt is not the current one of run ${id} in group ${group}`);
 }
 
-/** Returns how many further parts of a batch may begin. */
-async function roomIn(deps: BatchDeps, batch: Batch, maxParallel: number): Promise<number> {
-  await readEnds(deps, batch, maxParallel);
-  return Math.max(maxParallel - batch.open.size, 0);
-}
-
 /** Goes on until a part is live or all have ended. Parts of parts are copied only after their adders could give them. */
-async function advance(deps: BatchDeps, batch: Batch, parent: Parent, maxParallel: number): Promise<void> {
+async function advance(deps: BatchDeps, window: BatchWindow, parent: Parent): Promise<void> {
+  const { batch, maxParallel } = window;
   for (let depth = 0; depth === 0 || (batch.open.size === 0 && batch.owed.size > 0); depth++) {
     const owed = owedIds(batch, depth);
     while (batch.owed.size > 0) {
-      const room = maxParallel > 0 ? await roomIn(deps, batch, maxParallel) : copiesAtOnce;
-      const ids = take(owed, Math.min(room, copiesAtOnce));
+      const room = maxParallel > 0 ? await roomIn(deps, window) : copiesAtOnce;
+      const ids = nextOf(owed, Math.min(room, copiesAtOnce));
       if (ids.length === 0) break;
       while (ids.length > 0) ids.splice(0, await copy(deps, ids, parent));
     }
-    await readEnds(deps, batch, 1);
+    await readUntilLive(deps, window);
   }
 }
 
 function* owedIds(batch: Batch, maxDepth: number): Iterator<string> {
   for (const { id, depth } of batch.owed.values()) if (depth <= maxDepth) yield id;
-}
-
-function take<T>(items: Iterator<T>, count: number): T[] {
-  const taken: T[] = [];
-  while (taken.length < count) {
-    const next = items.next();
-    if (next.done) break;
-    taken.push(next.value);
-  }
-  return taken;
 }
 
 /** Adds the first of these parts of earlier runs as they were, with their hidden values. Returns their number. */
@@ -142,21 +140,6 @@ async function copy({ store, admission }: BatchDeps, ids: readonly string[], par
   for (const [at, { reason, message }] of (await admission.submit(copies, false)).entries())
     if (reason) throw new LtsError(reason as Reason, `part ${ids[at]} of an earlier run was refused: ${message}`);
   return jobs.length;
-}
-
-/** Reads the open members from the oldest on, in growing pages, until it has found that many live ones. */
-async function readEnds({ store }: BatchDeps, batch: Batch, maxLive: number): Promise<void> {
-  const members = batch.open.values();
-  let live = 0;
-  for (let size = Math.max(maxLive, 10); live < maxLive; size = Math.min(size * 4, statesAtOnce)) {
-    const page = new Map(take(members, size).map((member) => [member.id, member]));
-    if (page.size === 0) return;
-    const states = await store.status.findStates([...page.keys()]);
-    const ended = states.filter(({ state }) => !liveStates.some((each) => each === state));
-    for (const { id } of ended) batch.open.delete(page.get(id) as Member);
-    batch.failed += ended.filter(({ state }) => state !== 'SUCCEEDED').length;
-    live += page.size - ended.length;
-  }
 }
 
 async function resultsOf({ store }: BatchDeps, members: Member[]): Promise<Required<ReadBatchResponse>['results']> {

@@ -1,6 +1,6 @@
 import { invalidField, LtsError } from '../../../../../shared/errors/lts-error.ts';
 import type { Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.ts';
-import { asPartOf, decodeJob } from '../../../../../shared/grpc/codecs/job-codec.ts';
+import { asPartOf, decodeJob, encodeJob } from '../../../../../shared/grpc/codecs/job-codec.ts';
 import { leaseMsOf } from '../../dispatch/polling/poll-incarnation.ts';
 import { requireConfirmed } from '../../dispatch/require-confirmed.ts';
 import type { Execution, OwnedGroups } from '../../queue/owned-groups.ts';
@@ -10,6 +10,8 @@ import type { Admit } from '../../../store/transitions.ts';
 import { partKey } from '../../../store/task-key.ts';
 import { batchOf, isJobPart } from '../../../../../shared/workflow/batches.ts';
 import { hashedPartIdOf, partIdOf } from '../../../../../shared/workflow/part-id.ts';
+import { passesAtMostOnce } from '../../../store/open-rules.ts';
+import { policyOf } from '../run-policy.ts';
 import { toAdmit } from '../to-admit.ts';
 import { keyBelow } from './part-key.ts';
 import { forEachOfRun } from '../../../../../shared/workflow/step-items.ts';
@@ -69,11 +71,22 @@ export function toPartOf(
   const isStep = job.parent?.step === true;
   const runId = runIdOf(adder);
   const addedBy = runId === adder.id ? undefined : adder.id;
-  const stored = asPartOf(bytes, { runId, repeats: job.parent?.repeats ?? '', knownResult, isStep, addedBy });
+  const isAtMostOnce = adder.policy.open !== undefined && passesAtMostOnce(adder.policy);
+  const stored = asPartOf(withAtMostOnceMark(bytes, job, isAtMostOnce), {
+    runId,
+    repeats: job.parent?.repeats ?? '',
+    knownResult,
+    isStep,
+    addedBy,
+  });
   // A part with a known result can run on any node.
   const placed = knownResult === undefined || !job.placement ? job : { ...decodeJob(bytes), placement: null };
   const idOf = isInBatchOfPart(adder, job) ? hashedPartIdOf : partIdOf;
   const admit = toAdmit(placed, idOf(runId, job.task_id), stored, partition, now, false);
+  // The parts of a run that was stored before types had rules keep their meaning too.
+  if (adder.policy.open === undefined) admit.policy = { ...policyOf(placed, false), open: undefined };
+  else if (isAtMostOnce || job.root_run?.under_at_most_once) admit.policy = policyOf(placed, isAtMostOnce);
+  if (job.parent?.max_parallel && batchOf(job.parent) && !addedBy) admit.policy.maxParallel = job.parent.max_parallel;
   // Workers in other languages name no root run.
   if (!job.workflow) admit.policy.rootTime ??= adder.policy.rootTime ?? adder.scheduledAt;
   admit.policy.limitKey = isStep && knownResult === undefined ? keyOfStep(adder, job, admit.policy) : undefined;
@@ -93,6 +106,12 @@ export function toPartOf(
     replaceOnExist: false,
     policy: partPolicy(admit.policy, runId, isStep || undefined),
   };
+}
+
+/** Notes in the job whether its adder is at-most-once, so that it also inherits that in another group, or retried alone. */
+function withAtMostOnceMark(bytes: Buffer, { root_run: root }: Job__Output, isAtMostOnce: boolean): Buffer {
+  if (!root || isAtMostOnce === Boolean(root.under_at_most_once)) return bytes;
+  return Buffer.concat([bytes, encodeJob({ root_run: { ...root, under_at_most_once: isAtMostOnce } })]);
 }
 
 /** Whether a part belongs to a batch of a run that is itself a part of a batch. */
@@ -124,6 +143,10 @@ const ownFields = Object.keys({
   maxLost: true,
   failOnLoss: true,
   retry: true,
+  open: true,
+  fromType: true,
+  inheritsAtMostOnce: true,
+  maxParallel: true,
   placement: true,
   marks: true,
   rootTime: true,

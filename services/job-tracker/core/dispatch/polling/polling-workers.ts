@@ -60,7 +60,7 @@ export class PollingWorkers {
   /** Monotonic times of the recent goodbyes, by `keyOf` their callers. */
   readonly #leftAt = new Map<string, number>();
   readonly #polls = new Quota('open polls', 'poll with fewer threads, and for more tasks at a time');
-  readonly #callers = new Quota('callers that poll', 'let each keep its node_id, types, tags and lease');
+  readonly #callers = new Quota('callers that poll', 'let each keep its node_id, types, rules, tags and lease');
 
   constructor(deps: PollingDeps) {
     this.#deps = deps;
@@ -146,6 +146,7 @@ export class PollingWorkers {
     if (request.process_id) description.push(request.process_id);
     if (request.kept_endings) description.push('kept_endings');
     if (request.journal_chunks) description.push('journal_chunks');
+    if (request.type_rules.length > 0) description.push(JSON.stringify(request.type_rules));
     const identity = { nodeId, incarnation: pollIncarnation(request.lease, description) };
     const known = directory.find(identity);
     const open = known && this.#streams.get(known);

@@ -5,6 +5,7 @@ import { isEmptyValue } from '../../../../../shared/grpc/empty-value.ts';
 import type { Job__Output } from '../../../../../shared/grpc/generated/lts/v1/Job.ts';
 import { withoutSecrets } from '../../../../../shared/job/built-in-jobs.ts';
 import { durationText, refuse, unconvertedText } from '../../../../../shared/job/field-checks.ts';
+import { isGiven } from '../../../../../shared/job/given-fields.ts';
 import { changeableFields } from '../../../../../shared/job/job-fields.ts';
 import { withSecretsOf } from '../../../../../shared/job/kept-values.ts';
 
@@ -32,7 +33,7 @@ export function changedJob(job: Job__Output, change: Job__Output, fields: readon
   if (change.payload_text !== undefined) unconvertedText(change.payload_text, 'payload_text');
   if (change.delay !== undefined)
     refuse('delay', durationText(change.delay, 'delay'), 'the job has trigger_time; give only one');
-  const paths = fields.length > 0 ? fields : changeableFields.filter((name) => !isEmptyValue(given[name]));
+  const paths = fields.length > 0 ? fields : changeableFields.filter((name) => isGiven(given, name));
   if (paths.length === 0) throw invalidField('fields', 'fields is empty, and so is job; name what changes');
   // Unchanged values are treated like hidden ones that a caller sends back from a list.
   const changed: Values = { ...withoutSecrets(job) };

@@ -38,7 +38,11 @@ function fixture(isManual = true) {
   const pipeline = {
     add: (fire: Fire, settle: Settle<Fire>) => void stored.push({ fire, settle }),
   } as unknown as CommitPipeline;
-  const dispatcher = { reserve: () => undefined, enter: () => undefined } as never;
+  const dispatcher = {
+    expectedPolicy: (_: unknown, { policy }: { policy: object }) => policy,
+    reserve: () => undefined,
+    enter: () => undefined,
+  } as never;
   const guarded = new GuardedRuns(() => undefined);
   const firing = new Firing({
     periods: undefined as never,

@@ -275,6 +275,8 @@ export class Firing {
   }
 
   #reserve(group: GroupQueue, row: ScheduleRow, run: FireRun): Reservation | undefined {
+    const policy = this.#dispatcher.expectedPolicy(group, { type: row.type, policy: run.policy ?? row.policy });
+    if (policy !== row.policy) run.policy = policy;
     if (run.held) return undefined;
     const job = run.job ?? row.job;
     const mayStart =
@@ -282,8 +284,10 @@ export class Firing {
       row.policy.limitKey === undefined &&
       run.runState === undefined &&
       !isTooLate({ policy: row.policy, scheduledAt: run.scheduledAt }, this.#clock);
-    const reservation = mayStart ? this.#dispatcher.reserve(group, row, job.length) : undefined;
+    const starting = { id: run.id, type: row.type, policy };
+    const reservation = mayStart ? this.#dispatcher.reserve(group, starting, job.length) : undefined;
     if (reservation === undefined) group.admitting++;
+    else if (reservation.policy !== policy) run.policy = reservation.policy;
     run.start = reservation?.start;
     return reservation;
   }
@@ -297,9 +301,9 @@ export class Firing {
 
   #made(
     group: GroupQueue,
-    { type, priority, policy, job }: ScheduleRow,
+    { type, priority, policy: ofSchedule, job }: ScheduleRow,
     { partition, at: createdAt }: Fire,
-    { id, scheduledAt: dueAt, job: ownJob = job }: FireRun,
+    { id, scheduledAt: dueAt, job: ownJob = job, policy = ofSchedule }: FireRun,
     { seq, placement }: FireOutcome['runs'][number],
     reservation: Reservation | undefined,
   ): void {

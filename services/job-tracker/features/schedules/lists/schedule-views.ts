@@ -9,6 +9,7 @@ import { groupForm } from '../../../../../shared/job/job-names.ts';
 import { isTaskId } from '../../../../../shared/job/names/name-rule.ts';
 import { neverAt } from '../../../../../shared/schedule/never.ts';
 import { planFromText, type SchedulePlan } from '../../../../../shared/schedule/schedule-plan.ts';
+import { jobOfSchedule } from '../../../store/open-rules.ts';
 import type { PastSchedule, ScheduleRow } from '../../../store/schedule-store.ts';
 import type { LastRun } from '../../../core/reads/run-periods.ts';
 import { pastState } from '../firing/past-state.ts';
@@ -22,7 +23,7 @@ export function toSchedule(row: ScheduleRow, nextTimes: number[] = []): Schedule
     job:
       job === undefined
         ? { task_id: taskId, node_group: nodeGroup, type, priority, ...firing(plan) }
-        : withoutSecrets(decodeJob(job)),
+        : withoutSecrets(jobOfSchedule(row.policy, job)),
     job_incomplete: job === undefined,
     state: `SCHEDULE_STATE_${row.state}`,
     next_fire_time: row.nextAt === neverAt ? 0 : (row.nextAt ?? 0),

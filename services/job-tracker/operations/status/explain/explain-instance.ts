@@ -18,6 +18,7 @@ import type { InstanceRow } from '../../../store/status-store.ts';
 import type { Scheduler } from '../../../features/schedules/firing/scheduler.ts';
 import type { Calendars } from '../../../features/schedules/calendars/calendars.ts';
 import { explainCalendar } from './explain-calendar.ts';
+import { explainBatchLimit, explainTypeLimit } from './explain-own-limits.ts';
 import { explainKey } from './explain-key.ts';
 import { explainParts, explainShardLimit } from './explain-parts.ts';
 import { explainSeparation } from './explain-separation.ts';
@@ -153,6 +154,7 @@ export async function explainInstance(
     apart: explainSeparation(group?.ready.aside.find(instance.seq), workers),
     workers,
     limit,
+    ownLimit: group && (explainTypeLimit(group, instance.type, workers, clock) ?? explainBatchLimit(group, instance)),
     before,
     ahead: group && rowsAhead(group.ready, instance),
     ending: groups.isHalted(nodeGroup, parent === undefined ? taskId : partsTask(parent)),

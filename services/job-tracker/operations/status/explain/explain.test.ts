@@ -83,6 +83,7 @@ describe('explain', () => {
         info: { workThreads: 1 },
         tags: new Set(['gpu']),
         types: new Set(),
+        declared: new Map(),
         offer: new Map(),
         runs: () => true,
         available: true,

@@ -22,6 +22,8 @@ export interface ExplainInput {
   workers: GroupWorkers;
   /** The limit of its group that prevents starts now. */
   limit?: WaitCause | undefined;
+  /** The limit of its type or its batch that prevents its start now. */
+  ownLimit?: WaitCause | undefined;
   /** The cause for which its key holds it. */
   byKey?: WaitCause | undefined;
   /** The cause for which it may not share a worker. */
@@ -74,6 +76,7 @@ export function explain(input: ExplainInput): WaitCause[] {
     return [input.byKey, ...explain({ ...input, byKey: undefined, instance: { ...instance, state: 'READY' } })];
   if (instance.state === 'WAITING') return [whyWaiting(instance, unheldRuns, now)];
   if (instance.state !== 'READY') return [];
+  if (input.ownLimit !== undefined) return limit === undefined ? [input.ownLimit] : [input.ownLimit, limit];
   const causes = input.apart ? [input.apart] : explainReady(instance, placement, workers, input.ahead);
   if (limit !== undefined) causes.push(limit);
   if (before > 0)

@@ -44,6 +44,7 @@ export const handRow = {
   assigned_at: 'bigint',
   wants_job: 'boolean',
   is_reassign: 'boolean',
+  policy: 'text',
 } as const satisfies RowType;
 
 export const attemptEndRow = {

@@ -59,6 +59,7 @@ export function handRow(t: Start | Reassign, ord: number, names: BatchNames): Ro
     assigned_at: t.at,
     wants_job: t.kind === 'reassign' || t.wantJob,
     is_reassign: t.kind === 'reassign',
+    policy: t.kind === 'start' && t.policy ? policyText(t.policy) : undefined,
   };
 }
 

@@ -41,7 +41,8 @@ CREATE TYPE own.hand AS (
   worker_index integer,
   assigned_at bigint,
   wants_job boolean,
-  is_reassign boolean
+  is_reassign boolean,
+  policy text -- NULL keeps the stored one
 );
 
 CREATE TYPE own.attempt_end AS (

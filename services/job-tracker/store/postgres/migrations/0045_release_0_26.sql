@@ -93,3 +93,6 @@ UPDATE lts.live l SET demand = coalesce(n.rule, '') || chr(31) || n.marks FROM n
 
 -- A result above 64 KiB. `message` then has its beginning.
 ALTER TABLE lts.ended ADD COLUMN result text;
+
+-- The limits that operators have set for job types, as JSON.
+ALTER TABLE lts.node_group ADD COLUMN type_limits text;

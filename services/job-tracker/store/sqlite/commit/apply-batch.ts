@@ -19,7 +19,7 @@ import { addRequest } from '../requests.ts';
 import { kindOf } from '../sqlite-errors.ts';
 import { StoreFailure } from '../store-failure.ts';
 import { enqueueFreed, factsOf, noCounts, type WriterState } from './writer-state.ts';
-import { limitNames } from '../../common/group-limit-columns.ts';
+import { limitValues } from '../../common/group-limit-columns.ts';
 
 /** Applies the batch in the open transaction and returns one outcome each, in order. */
 export function applyBatch(w: WriterState, batch: CommitBatch): Outcome[] {
@@ -167,7 +167,7 @@ function apply(w: WriterState, t: Transition): Outcome {
 /** Sets the limits of a group. A new group is created. */
 function limit(w: WriterState, { nodeGroup, partition, limits }: Limit): LimitOutcome {
   const groupId = w.names.group(nodeGroup, partition);
-  w.sql.setLimits.run(...limitNames.map((name) => limits[name] ?? null), groupId);
+  w.sql.setLimits.run(...limitValues(limits), groupId);
   return { kind: 'limit' };
 }
 

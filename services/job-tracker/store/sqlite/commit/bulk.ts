@@ -109,6 +109,7 @@ function startAll(w: WriterState, starts: readonly Start[]): Outcome[] | undefin
     if (facts.limitKey !== undefined) keyed.push([facts, t]);
   }
   if (!w.bulk.execute.changesAll(attempts) || !w.bulk.removeReady.changesAll(keys)) return undefined;
+  for (const { seq, policy } of starts) if (policy !== undefined) w.sql.setPolicy.run(policyText(policy), seq);
   for (const [facts, t] of keyed) startInKey(w, t, facts);
   return starts.map((t) => ({
     kind: 'start',

@@ -61,6 +61,7 @@ function startFrom(w: WriterState, t: Start, facts: Facts | undefined): boolean 
   if (w.sql.execute.run(t.fence, worker, t.at, groupId, priority, dueAt, t.seq, t.attempt - 1).changes === 0)
     return false;
   w.sql.removeReady.run(groupId, priority, dueAt, t.seq);
+  if (t.policy !== undefined) w.sql.setPolicy.run(policyText(t.policy), t.seq);
   startInKey(w, t, facts);
   return true;
 }

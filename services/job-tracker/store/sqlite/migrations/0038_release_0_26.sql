@@ -63,3 +63,6 @@ DROP TABLE placed;
 
 -- A result above 64 KiB. `message` then has its beginning.
 ALTER TABLE ended ADD COLUMN result TEXT;
+
+-- The limits that operators have set for job types, as JSON.
+ALTER TABLE node_group ADD COLUMN type_limits TEXT;

@@ -18,7 +18,6 @@ import { policyOf, policyText } from '../../common/policy-text.ts';
 import { packSchedule, unpackSchedule } from './schedule-codec.ts';
 import type { RequestKey } from '../../request-store.ts';
 import type { RunState } from '../../run-state-store.ts';
-import { limitNames } from '../../common/group-limit-columns.ts';
 
 /**
  * A batch on its way to the writer's thread: a column of numbers, a column of strings, and all jobs in one transferred
@@ -58,8 +57,6 @@ const kinds = [
   'passMessages',
 ] as const;
 const kindCodes = Object.fromEntries(kinds.map((kind, code) => [kind, code])) as Record<Transition['kind'], number>;
-
-const noLimit = -1;
 
 /** Stands for the policy of a next attempt that keeps the stored one. The empty text is the default policy. */
 const samePolicy = '=';
@@ -108,7 +105,16 @@ export class BatchPacker {
         this.request(t.request);
         break;
       case 'start':
-        this.numbers.push(t.seq, t.attempt, t.fence, ...this.#worker(t.worker), t.at, t.wantJob ? 1 : 0);
+        this.numbers.push(
+          t.seq,
+          t.attempt,
+          t.fence,
+          ...this.#worker(t.worker),
+          t.at,
+          t.wantJob ? 1 : 0,
+          t.policy ? 1 : 0,
+        );
+        if (t.policy) this.#strings.push(policyText(t.policy));
         break;
       case 'finish':
         this.#strings.push(t.end.message);
@@ -159,7 +165,8 @@ export class BatchPacker {
         this.numbers.push(t.attempt, outcomeCodes[t.outcome], this.name(t.nodeGroup));
         break;
       case 'limit':
-        this.numbers.push(this.name(t.nodeGroup), ...limitNames.map((name) => t.limits[name] ?? noLimit));
+        this.numbers.push(this.name(t.nodeGroup));
+        this.#strings.push(JSON.stringify(t.limits));
         break;
       default:
         packSchedule(this, t);
@@ -278,6 +285,7 @@ export class BatchReader {
           worker: this.#worker(),
           at: this.number(),
           wantJob: this.number() === 1,
+          ...(this.number() === 1 && { policy: policyOf(this.text()) }),
         };
       case 'finish':
         return this.#finish(partition);
@@ -305,7 +313,7 @@ export class BatchReader {
         return { kind, partition, nodeGroup: this.name(), id, attempt, outcome, message };
       }
       case 'limit':
-        return { kind, partition, nodeGroup: this.name(), limits: this.#limits() };
+        return { kind, partition, nodeGroup: this.name(), limits: JSON.parse(this.text()) as GroupLimits };
       default:
         return unpackSchedule(this, kind, partition);
     }
@@ -338,11 +346,6 @@ export class BatchReader {
 
   state(): RunState | undefined {
     return this.number() === 0 ? undefined : (JSON.parse(this.text()) as RunState);
-  }
-
-  #limits(): GroupLimits {
-    const given = limitNames.map((name) => [name, this.number()] as const).filter(([, value]) => value !== noLimit);
-    return Object.fromEntries(given);
   }
 
   #admit(partition: number): Transition {

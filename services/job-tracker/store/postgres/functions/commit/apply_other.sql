@@ -31,9 +31,9 @@ BEGIN
         p_attempt => (v_args ->> 'attempt')::int, p_outcome => (v_args ->> 'outcome')::smallint, p_message => t.value);
     WHEN 'limit' THEN
       UPDATE lts.node_group SET backlog = l.backlog, max_running = l."maxRunning", starts_per_second = l."startsPerSecond", burst_ms = l."burstMs",
-        paused_until = l."pausedUntil", erase_after_ms = l."eraseAfterMs", keep_ms = l."keepMs", keep_failed_ms = l."keepFailedMs"
+        paused_until = l."pausedUntil", erase_after_ms = l."eraseAfterMs", keep_ms = l."keepMs", keep_failed_ms = l."keepFailedMs", type_limits = l.types::text
       FROM jsonb_to_record(v_args -> 'limits') l (backlog bigint, "maxRunning" bigint, "startsPerSecond" double precision, "burstMs" int,
-        "pausedUntil" bigint, "eraseAfterMs" bigint, "keepMs" bigint, "keepFailedMs" bigint)
+        "pausedUntil" bigint, "eraseAfterMs" bigint, "keepMs" bigint, "keepFailedMs" bigint, types jsonb)
       WHERE group_id = p_group;
     WHEN 'alter' THEN
       RETURN QUERY SELECT * FROM own.alter_schedule(t.ord, t.part, p_group, v_task,

@@ -9,6 +9,8 @@ DECLARE
   -- The keyed runs that start a further attempt, and so may have a hold.
   v_retried_seqs bigint[];
   v_states own.outcome[];
+  v_changed_ids uuid[];
+  v_new_policies text[];
 BEGIN
   WITH found AS (
     SELECT h.*, l.ctid AS at, l.is_handed_over
@@ -21,14 +23,18 @@ BEGIN
       has_unseen = CASE WHEN h.is_reassign THEN l.has_unseen END,
       last_save = CASE WHEN h.is_reassign THEN l.last_save END
     FROM found h WHERE l.ctid = h.at
-    RETURNING h.ord, h.wants_job, l.id, l.assigned_at, l.part, l.group_id, l.seq, l.attempts, l.checkpoint, l.signals,
+    RETURNING h.ord, h.wants_job, h.policy, l.id, l.assigned_at, l.part, l.group_id, l.seq, l.attempts, l.checkpoint, l.signals,
       CASE WHEN NOT h.is_reassign AND h.is_handed_over IS NULL THEN l.limit_key END AS started_key
   )
   SELECT array_agg(ord), array_agg(ord) FILTER (WHERE wants_job), array_agg(id) FILTER (WHERE wants_job),
     array_agg(own.key_note(part, group_id, started_key)) FILTER (WHERE started_key IS NOT NULL), array_agg(assigned_at) FILTER (WHERE started_key IS NOT NULL),
     array_agg(seq) FILTER (WHERE started_key IS NOT NULL AND attempts > 1),
-    array_agg(own.outcome('runState', ord, json_build_object('signals', signals::text), checkpoint => checkpoint)) FILTER (WHERE checkpoint IS NOT NULL OR signals IS NOT NULL)
-  INTO v_ords, v_wanting, v_ids, v_notes, v_ats, v_retried_seqs, v_states FROM moved;
+    array_agg(own.outcome('runState', ord, json_build_object('signals', signals::text), checkpoint => checkpoint)) FILTER (WHERE checkpoint IS NOT NULL OR signals IS NOT NULL),
+    array_agg(id) FILTER (WHERE policy IS NOT NULL), array_agg(policy) FILTER (WHERE policy IS NOT NULL)
+  INTO v_ords, v_wanting, v_ids, v_notes, v_ats, v_retried_seqs, v_states, v_changed_ids, v_new_policies FROM moved;
+  FOR v_at IN 1 .. coalesce(cardinality(v_changed_ids), 0) LOOP
+    UPDATE lts.instance SET policy = v_new_policies[v_at] WHERE id = v_changed_ids[v_at];
+  END LOOP;
   IF v_notes IS NOT NULL THEN
     PERFORM own.start_in_keys(v_notes, v_ats);
   END IF;

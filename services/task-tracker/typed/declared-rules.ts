@@ -1,0 +1,32 @@
+/* The rules and limits of a job type, as its runner carries them to the worker's Hello. */
+import type { TypeRules } from '../../../shared/grpc/generated/lts/v1/TypeRules.ts';
+import { message } from '../../../shared/job/field-checks.ts';
+import { typeLimitChecks } from '../../../shared/job/limit-fields.ts';
+import { type RuleFields, rulesIn } from '../../../shared/job/run-rules.ts';
+import type { Runners } from '../run/runner.ts';
+import { type Origin, originKey } from './idle-runners.ts';
+
+/** Limits of a job type in its group, over all workers. An operator's edit goes before them. */
+export interface JobTypeLimits {
+  /** Maximum number of its attempts that run at the same time. */
+  max_running?: number | undefined;
+  /** Maximum number of its attempts that start per second. */
+  starts_per_second?: number | undefined;
+}
+
+const { max_running, starts_per_second } = typeLimitChecks;
+const limitsCheck = message({ max_running, starts_per_second });
+
+/** Returns the declaration of a type with these checked fields. Throws INVALID_ARGUMENT for its limits. */
+export function declarationOf(fields: RuleFields, hasKey: boolean, limits: JobTypeLimits | undefined): TypeRules {
+  return { ...rulesIn(fields), has_key: hasKey, ...(limits && { limits: limitsCheck(limits, 'limits') }) } as TypeRules;
+}
+
+/** Returns the declarations of the typed runners. */
+export function typeRulesOf(runners: Runners): TypeRules[] {
+  return Object.entries(typeof runners === 'function' ? {} : runners).flatMap(([type, entry]) => {
+    const run = typeof entry === 'function' ? entry : entry.run;
+    const { rules } = (run as { [originKey]?: Origin })[originKey] ?? {};
+    return rules === undefined ? [] : [{ ...rules, type }];
+  });
+}
