@@ -129,6 +129,7 @@ export const standaloneSettings = defineSettings(
     allowArchives: taskTrackerSettings.fields.allowArchives,
     archiveCacheSize: taskTrackerSettings.fields.archiveCacheSize,
     enforceMemory: taskTrackerSettings.fields.enforceMemory,
+    enforceCpu: taskTrackerSettings.fields.enforceCpu,
     logLines: taskTrackerSettings.fields.logLines,
     connections: taskTrackerSettings.fields.connections,
     secrets: {

@@ -61,6 +61,7 @@ export async function startTaskTracker(config: WorkerConfig, { log }: { log: Log
     allow: allowedBy(config),
     archiveCacheBytes: config.archiveCacheSize,
     enforceMemory: config.enforceMemory,
+    enforceCpu: config.enforceCpu,
     logLines: config.logLines,
     ...(config.connections === undefined ? {} : { connections: config.connections }),
     ...(config.secrets === undefined ? {} : { secrets: config.secrets }),

@@ -22,6 +22,7 @@ type Defaulted =
   | 'graceMs'
   | 'archiveCacheBytes'
   | 'enforceMemory'
+  | 'enforceCpu'
   | 'logLines'
   | 'deliverMs';
 
@@ -62,6 +63,7 @@ export function checkOptions(options: TaskTrackerOptions): CheckedOptions {
     allow: { programs: [], folders: [], endings: [], users: [], targets: [], ...options.allow },
     archiveCacheBytes: options.archiveCacheBytes ?? 1024 * mebibyte,
     enforceMemory: options.enforceMemory ?? false,
+    enforceCpu: options.enforceCpu ?? false,
     logLines: options.logLines ?? logLinesLimits.default,
     connections: options.connections,
     secrets: options.secrets,
@@ -118,7 +120,8 @@ function problemsOf(checked: CheckedOptions): string[] {
   checkNumber('workThreads', checked.workThreads, 1, 10_000, problems);
   checkNumber('failStoreBytes', checked.failStoreBytes, mebibyte, 1024 * 1024 * mebibyte, problems);
   checkNumber('archiveCacheBytes', checked.archiveCacheBytes, mebibyte, 1024 * 1024 * mebibyte, problems);
-  if (checked.enforceMemory && process.platform !== 'linux') problems.push('enforceMemory: works only on Linux');
+  for (const name of ['enforceMemory', 'enforceCpu'] as const)
+    if (checked[name] && process.platform !== 'linux') problems.push(`${name}: works only on Linux`);
   checkNumber('logLines', checked.logLines, logLinesLimits.min, logLinesLimits.max, problems);
   checkNumber('graceMs', checked.graceMs, 0, 7 * 86_400_000, problems);
   if (checked.stopWaitMs !== undefined) checkNumber('stopWaitMs', checked.stopWaitMs, 0, 366 * 86_400_000, problems);

@@ -91,6 +91,11 @@ export const taskTrackerSettings = defineSettings(
       default: false,
       description: 'Stops a script that uses more memory than it has booked with --needs memory=…. Only on Linux.',
     },
+    enforceCpu: {
+      schema: bool(),
+      default: false,
+      description: 'Holds a script to the cores that it has booked with --needs cpu=…, rounded up. Only on Linux.',
+    },
     logLines: {
       schema: int({ min: logLinesLimits.min, max: logLinesLimits.max }),
       default: logLinesLimits.default,

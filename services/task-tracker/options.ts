@@ -35,6 +35,8 @@ export interface TaskTrackerOptions {
   archiveCacheBytes?: number;
   /** Stops a script that uses more than the resource `memory` that it has booked. Only on Linux. Default false. */
   enforceMemory?: boolean;
+  /** Holds a script to as many cores as the resource `cpu` that it has booked, rounded up. Only on Linux. Default false. */
+  enforceCpu?: boolean;
   /** Number of the first lines, and of the newest lines, that the log of an attempt keeps. 100 to 100,000. Default 10,000. */
   logLines?: number;
   /** Path of a YAML file that gives targets of calls their own authority, client certificate or proxy: see docs/reference/calls.md. */

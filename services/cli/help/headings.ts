@@ -62,7 +62,7 @@ export const serviceHeadings: Headings = {
     'backlogLimit|maxParts|readyInMemory|caller.*',
     'lostAfter|shutdownGrace|stopWait|answerWait|maxBlocked|pingInterval|submitTimeout',
   ),
-  'Scripts and calls': oneOf('allow[A-Z].*|connections|archiveCacheSize|enforceMemory'),
+  'Scripts and calls': oneOf('allow[A-Z].*|connections|archiveCacheSize|enforceMemory|enforceCpu'),
   'Workflows of other workers': oneOf('coordinate|maxCoordinated|crossGroupSteps|cut'),
   Security: oneOf('access|acceptPlainText|requireCertificate|insecure|secrets|tokenFile'),
   Monitoring: oneOf('logLevel|logLines|metrics.*|probeListen|stallAfter|consoleUrl|channel.*'),

@@ -18,11 +18,12 @@ interface BuiltInDeps {
   clock: Clock;
   archiveCacheBytes: number;
   enforceMemory: boolean;
+  enforceCpu?: boolean;
 }
 
 /** Creates the built-in runners that the worker's allowlists permit, by job type. */
 export function builtInRunners(allowed: Allowed, deps: BuiltInDeps): Record<string, Runner> {
-  const { secrets, connections, clock, archiveCacheBytes, enforceMemory } = deps;
+  const { secrets, connections, clock, archiveCacheBytes, enforceMemory, enforceCpu } = deps;
   const archives = allowed.archives?.length
     ? new ArchiveCache(
         new Routes(
@@ -36,7 +37,7 @@ export function builtInRunners(allowed: Allowed, deps: BuiltInDeps): Record<stri
     : undefined;
   const runners: Record<string, Runner> = {};
   if (allowed.programs.length > 0 || allowed.folders.length > 0)
-    runners[builtInTypes.script] = scriptRunner(allowed, clock, secrets, { archives, enforceMemory });
+    runners[builtInTypes.script] = scriptRunner(allowed, clock, secrets, { archives, enforceMemory, enforceCpu });
   if (allowed.targets.length > 0) {
     const routes = new Routes(new Targets(allowed.targets), hostNetwork, connections);
     runners[builtInTypes.web_call] = webCallRunner(routes, clock, secrets);

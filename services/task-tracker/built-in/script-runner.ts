@@ -25,6 +25,7 @@ import { asUser, type Launch } from './script-launch.ts';
 import { openPipes } from './script-pipes.ts';
 import { type HostUser, userOf } from './script-user.ts';
 import type { ArchiveCache } from './archives/archive-cache.ts';
+import { coreLimit } from './core-limit.ts';
 import { limitMemory } from './memory-limit.ts';
 
 /** Special exit codes from sysexits.h: bad data is not retried, a temporary failure is. */
@@ -53,6 +54,7 @@ interface ScriptOptions {
   /** Undefined if the worker allows no archives. */
   archives?: ArchiveCache | undefined;
   enforceMemory?: boolean;
+  enforceCpu?: boolean | undefined;
 }
 
 /** Makes the runner of jobs with a script. */
@@ -60,10 +62,11 @@ export function scriptRunner(
   allowed: Allowed,
   clock: Clock,
   known: Secrets = noSecrets,
-  { archives, enforceMemory }: ScriptOptions = {},
+  { archives, enforceMemory, enforceCpu }: ScriptOptions = {},
 ): Runner {
   const inherited = hostEnvironment(inheritedNames);
   const searchPath = inherited['PATH'] ?? '/usr/local/bin:/usr/bin:/bin';
+  const limitCores = enforceCpu ? coreLimit(searchPath) : undefined;
   return maskedRunner(known, async (context, secrets) => {
     const { script } = context.job;
     if (!script) throw new DoNotRetry('the job has no script; its sender does not know the field');
@@ -82,12 +85,15 @@ export function scriptRunner(
         const own = { ...secrets.fill('environment', script.environment), ...command.environment };
         const environment = environmentOf(context, own, { user, inherited, files });
         const launch = asUser({ file: command.file, args, environment, folder }, user, searchPath);
-        return await run(context, script, await start(launch, user, context), {
-          mark: `${runVariable}=${environment[runVariable]}`,
-          mask: secrets.mask,
-          memory: enforceMemory ? context.job.resources?.['memory'] : undefined,
-          clock,
-        });
+        const runToEnd = async (given: Launch): Promise<string | Outcome | undefined> =>
+          run(context, script, await start(given, user, context), {
+            mark: `${runVariable}=${environment[runVariable]}`,
+            mask: secrets.mask,
+            memory: enforceMemory ? context.job.resources?.['memory'] : undefined,
+            clock,
+          });
+        const cpu = context.job.resources?.['cpu'];
+        return await (limitCores && cpu !== undefined ? limitCores(launch, cpu, runToEnd) : runToEnd(launch));
       } finally {
         files.remove();
       }
