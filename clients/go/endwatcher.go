@@ -70,9 +70,9 @@ func (w *endWatcher) poll(ctx context.Context, run Run) (*ltspb.Instance, error)
 	}
 	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
-	// Only a call with a wait reports that a job from a FailStore was ignored as a duplicate.
 	request, err := withValidText(&ltspb.GetInstanceRequest{
 		InstanceId: run.ID, NodeGroup: run.group, RequestId: run.requestID, Wait: 1, WithoutPayload: true,
+		FollowSubmit: new(true),
 	})
 	if err != nil {
 		return nil, err

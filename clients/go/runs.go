@@ -51,10 +51,22 @@ func (c *Client) acceptedRun(ctx context.Context, run Run, result *ltspb.SubmitR
 
 func (c *Client) getInstance(ctx context.Context, request *ltspb.GetInstanceRequest) (*ltspb.Instance, error) {
 	var reply ltspb.GetInstanceResponse
-	err := c.onceArrived(ctx, Run{ID: request.InstanceId}, func() error {
-		return c.call(ctx, "/lts.v1.AdminService/GetInstance", request, &reply)
-	})
+	request.FollowSubmit = new(true)
+	err := c.call(ctx, "/lts.v1.AdminService/GetInstance", request, &reply)
 	return reply.Instance, err
+}
+
+// followingSubmit makes a call about a run. If the id names none, because its job was a duplicate or is still in
+// lts_submit, it repeats the call for the run that Status finds.
+func (c *Client) followingSubmit(ctx context.Context, run Run, call func(Run) error) error {
+	if err := call(run); !hasReason(err, "INSTANCE_NOT_FOUND") {
+		return err
+	}
+	status, err := c.Status(ctx, run)
+	if err != nil {
+		return err
+	}
+	return call(Run{ID: status.RunID, group: run.group})
 }
 
 // Wait waits for the end of a run, also through outages, and returns a RunError unless it has succeeded.
@@ -78,6 +90,9 @@ func (c *Client) Wait(ctx context.Context, run Run, result any) error {
 func (c *Client) Cancel(ctx context.Context, run Run) (ltspb.CancelOutcome, error) {
 	request := &ltspb.CancelJobRequest{InstanceId: run.ID, NodeGroup: run.group, RequestId: run.requestID}
 	var reply ltspb.CancelJobResponse
-	err := c.onceArrived(ctx, run, func() error { return c.call(ctx, "/lts.v1.JobService/CancelJob", request, &reply) })
+	// The id of a duplicate cancels nothing, because the run that absorbed it is another submitter's.
+	err := c.followingSubmit(ctx, run, func(Run) error {
+		return c.call(ctx, "/lts.v1.JobService/CancelJob", request, &reply)
+	})
 	return reply.Outcome, err
 }

@@ -14,8 +14,8 @@ func (c *Client) Signal(ctx context.Context, run Run, name string, value any) er
 	if err != nil {
 		return err
 	}
-	request := &ltspb.SignalJobRequest{InstanceId: run.ID, NodeGroup: run.group, Name: name, Value: text}
-	return c.onceArrived(ctx, run, func() error {
+	return c.followingSubmit(ctx, run, func(run Run) error {
+		request := &ltspb.SignalJobRequest{InstanceId: run.ID, NodeGroup: run.group, Name: name, Value: text}
 		return c.call(ctx, "/lts.v1.JobService/SignalJob", request, &ltspb.SignalJobResponse{})
 	})
 }
@@ -35,10 +35,10 @@ func (c *Client) Send(ctx context.Context, run Run, message Message) error {
 	if err != nil {
 		return err
 	}
-	request := &ltspb.SendMessageRequest{
-		InstanceId: run.ID, NodeGroup: run.group, Name: message.Name, Value: text, MessageId: cmp.Or(message.ID, newID()),
-	}
-	return c.onceArrived(ctx, run, func() error {
+	return c.followingSubmit(ctx, run, func(run Run) error {
+		request := &ltspb.SendMessageRequest{
+			InstanceId: run.ID, NodeGroup: run.group, Name: message.Name, Value: text, MessageId: cmp.Or(message.ID, newID()),
+		}
 		return c.call(ctx, "/lts.v1.JobService/SendMessage", request, &ltspb.SendMessageResponse{})
 	})
 }

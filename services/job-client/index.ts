@@ -20,7 +20,7 @@ export {
   type SubmittedTypedJob,
 } from './job-client.ts';
 export type { JobClientOptions } from './options.ts';
-export type { JobFilter, JobName, JobRetry, RunErasure, RunName, RunRetry } from './jobs/check-requests.ts';
+export type { JobCancel, JobFilter, JobName, JobRetry, RunErasure, RunName, RunRetry } from './jobs/check-requests.ts';
 export type { MessageOptions } from './jobs/messages.ts';
 export type { Attempt, Explanation, GroupCounts } from './jobs/read-runs.ts';
 export type { FollowLogsOptions, LogLine } from './jobs/read-logs.ts';

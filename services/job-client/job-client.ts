@@ -25,16 +25,18 @@ import {
 import { accessFor, clockFor } from '../../shared/grpc/in-process.ts';
 import { systemClock, type Timer } from '../../shared/time/clock.ts';
 import { callOwner } from './discover/call-owner.ts';
-import { cancelRun, eraseRuns, retryRuns } from './jobs/change-runs.ts';
-import { checkJobFilter, checkJobName } from './jobs/check-requests.ts';
-import type { JobFilter, RunErasure, RunName, RunRetry } from './jobs/check-requests.ts';
+import { cancelMatching, cancelRun, eraseRuns, retryRuns } from './jobs/change-runs.ts';
+import { checkJobFilter, checkJobName, isCancelFilter } from './jobs/check-requests.ts';
+import type { JobCancel, JobFilter, RunErasure, RunName, RunRetry } from './jobs/check-requests.ts';
 import { followLogs, type FollowLogsOptions, type LogLine, readLogs } from './jobs/read-logs.ts';
 import {
   type Attempt,
   countRuns,
   explainRun,
   type Explanation,
-  runFinder,
+  findAwaited,
+  followingSubmit,
+  searchRun,
   type GroupCounts,
   readAttempts,
 } from './jobs/read-runs.ts';
@@ -252,11 +254,14 @@ export class JobClient {
 
   /**
    * Cancels a job by `instance_id`, or by `node_group` with `request_id` or `task_id`. The outcome is STORED_LOCALLY if
-   * the job is still in this FailStore; finding it there needs `node_group`. Throws LtsError: INSTANCE_NOT_FOUND,
+   * the job is still in this FailStore; finding it there needs `node_group`. With a filter of `list`, it cancels all
+   * live jobs of the group that match, and `instance_count` may be 0. Throws LtsError: INSTANCE_NOT_FOUND,
    * INVALID_ARGUMENT, NO_TRACKER.
    */
-  async cancel(request: RunName): Promise<CancelledJobs> {
-    return cancelRun(this.#open, request);
+  async cancel(request: RunName | JobCancel): Promise<CancelledJobs> {
+    if (isCancelFilter(request)) return cancelMatching(this.#open, request);
+    // The id of a duplicate cancels nothing, because the run that absorbed it is another submitter's.
+    return followingSubmit(this.#open, request, () => cancelRun(this.#open, request));
   }
 
   /**
@@ -283,13 +288,14 @@ export class JobClient {
   async wait(run: RunName, options: RunOptions = {}): Promise<Instance> {
     const { instance_id: id, task_id: task = '', request_id: request } = checkJobName(run);
     const name = { name: id || request || task, id };
-    return withResultOf(run, await waitForSuccess(this.#runDeps, name, runFinder(this.#deps, run), options));
+    const end = await waitForSuccess(this.#runDeps, name, (signal) => findAwaited(this.#deps, run, signal), options);
+    return withResultOf(run, end);
   }
 
   get #runDeps(): RunJobDeps {
     return {
       submit: (job) => this.submit(job),
-      find: (run, signal) => runFinder(this.#deps, run)(signal),
+      find: (run, signal) => searchRun(this.#deps, run, {}, signal),
       waiter: this.#waiter,
       clock: this.#open.clock,
       closed: this.#closing.signal,
@@ -339,7 +345,7 @@ export class JobClient {
    * signals unless it has succeeded, for callers who may see payloads, and `parts` counts its parts. Throws INSTANCE_NOT_FOUND.
    */
   async get(name: RunName): Promise<Instance> {
-    return readInstance(this.#open, { ...checkJobName(name), with_parts: true });
+    return readInstance(this.#open, { ...checkJobName(name), with_parts: true, follow_submit: true });
   }
 
   /**
@@ -389,7 +395,7 @@ export class JobClient {
    * INSTANCE_NOT_FOUND, INVALID_ARGUMENT, or NOT_CHANGEABLE if the run has ended or has another value of that name.
    */
   async signal(run: RunName, name: string, value?: unknown): Promise<string> {
-    return signalJob(this.#open, run, name, value);
+    return followingSubmit(this.#open, run, (found) => signalJob(this.#open, found, name, value));
   }
 
   /**

@@ -153,6 +153,15 @@ describe('a caller with a role in some groups', () => {
     expect(JSON.stringify(shown)).not.toContain(JSON.stringify(Buffer.from('text')));
   });
 
+  it('follows the id of a submit only to their runs', async () => {
+    const follow = (group: string, named = ''): Promise<unknown> => {
+      const request = { instance_id: newId(), node_group: named, follow_submit: true };
+      return call(['submit:billing'], 'AdminService/GetInstance', request, { instance: instance(group) });
+    };
+    expect(await follow('billing')).toEqual({ instance: instance('billing') });
+    expect([await follow('secret'), await follow('secret', 'billing')]).toEqual(['NOT_PERMITTED', 'NOT_PERMITTED']);
+  });
+
   it('opens streams only for them', () => {
     const stream = { getPath: () => '/lts.v1.WorkerService/Work' };
     recordCaller(stream, { name: 'app', rights: new Rights(['work:billing']) });

@@ -57,8 +57,10 @@ export class GroupGuard {
     requireReadable(message);
     const allowed = await call.allowed(message, this.#groupOf);
     const reply = await handle(allowed === message ? request : ((method?.requestSerialize(allowed) ?? allowed) as Req));
+    const response = (): Message => (method?.responseDeserialize(reply as Buffer) ?? reply) as Message;
+    call.requireFoundRun(response);
     if (call.showsAll) return reply;
-    const shown = call.shown((method?.responseDeserialize(reply as Buffer) ?? reply) as Message);
+    const shown = call.shown(response());
     return (method?.responseSerialize(shown) ?? shown) as Res;
   }
 }
@@ -110,6 +112,8 @@ class GuardedCall {
   #groups: GroupSet;
   /** The groups that the request is about, as patterns. */
   #requestedGroups: readonly string[] = ['*'];
+  /** The id in the request, if no stored run has it. */
+  #unknownId = '';
 
   constructor(caller: Caller, rpc: Rpc, scope: AnyScope | undefined) {
     this.#caller = caller;
@@ -127,11 +131,19 @@ class GuardedCall {
     const [named, id] = [textIn(request, scope.group), textIn(request, scope.run)];
     if (named !== '' || (id === '' && scope.list === undefined)) this.#require(named);
     const ofRun = id === '' ? undefined : await this.#groupOfRun(id, groupOf);
+    if (ofRun === undefined) this.#unknownId = id;
     const jobs = scope.job === undefined ? [] : ([request[scope.job] ?? []].flat() as Job__Output[]);
     for (const job of jobs) await this.#requireJob(job, named, groupOf);
     const [allowed, asked] = named === '' ? this.#narrowed(request, scope) : [request, [named]];
     this.#requestedGroups = ofRun === undefined ? asked : [ofRun];
     return scope.search === undefined ? allowed : this.#withSearchRules(allowed, scope.search);
+  }
+
+  /** Checks the run that a duplicate's id led to, or that arrived during the call. Throws NOT_PERMITTED. */
+  requireFoundRun(response: () => Message): void {
+    if (this.#unknownId === '' || this.#groups.isAll) return;
+    const group = this.#scope?.found?.(response());
+    if (group !== undefined) requireRunGroup(this.#caller, this.#rpc, this.#unknownId, group);
   }
 
   /** Whether the response needs no filtering. */

@@ -24,6 +24,8 @@ export interface GroupScope<Request, Response> {
   group?: FieldOf<Request, string>;
   /** The id of a run, whose group counts too. */
   run?: FieldOf<Request, string>;
+  /** Returns the group of the run in the response. It counts if `run` named no stored run when the call began. */
+  found?: (response: Response) => string | undefined;
   /** A job or a list of jobs, whose fields are checked by the table of job fields. */
   job?: FieldOf<Request, Job | readonly Job[] | null>;
   /** Several groups. If a request names none, the guard fills in those of the caller. */
@@ -116,6 +118,7 @@ export type Message = Record<string, unknown>;
 export interface AnyScope {
   group?: string;
   run?: string;
+  found?: (response: Message) => string | undefined;
   job?: string;
   groups?: string;
   list?: Record<string, (entry: Message) => string | undefined> | 'sums';

@@ -12,6 +12,8 @@ export const payloadRoles: readonly Role[] = ['submit', 'work', 'inspect'];
 export const stepTimeoutMs = 8_000;
 /** Maximum time for which a request can ask a tracker to delay its answer. */
 export const maxWaitMs = 10_000;
+/** Maximum time for which GetInstance with `follow_submit` waits for a job that may still be in an outbox. */
+export const arrivalWaitMs = 2_000;
 /** Timeout of calls with a password. Passwords are checked a few at a time, and each check is slow on purpose. */
 const passwordTimeoutMs = 20_000;
 
@@ -23,6 +25,7 @@ const groupScope = { group: 'node_group' } as const;
 const ofRun = { group: 'node_group', run: 'instance_id' } as const;
 const groupsScope = { group: 'node_group', groups: 'node_groups' } as const;
 const sumsScope = { ...groupsScope, list: 'sums' } as const;
+const search = { refused: 'in_payloads', forced: 'not_in_output' } as const;
 const forAll = (): undefined => undefined;
 const groupOfEntry = (entry: { node_group: string }): string => entry.node_group;
 const groupOfJob = ({ job }: { job: { node_group: string } | null }): string => job?.node_group ?? '';
@@ -69,8 +72,18 @@ const rows: RpcRows = {
     target: ['request_id', 'instance_id', 'task_id'],
     route: 'both',
   },
-  'JobService/CancelJobs': { ...changeRunsRow, scope: groupScope, target: [], dryRun: 'dry_run' },
-  'JobService/RetryJobs': { ...changeRunsRow, scope: ofRun, target: ['instance_id', 'task_id'], dryRun: 'dry_run' },
+  'JobService/CancelJobs': {
+    ...changeRunsRow,
+    scope: { ...groupScope, search },
+    target: ['task_id'],
+    dryRun: 'dry_run',
+  },
+  'JobService/RetryJobs': {
+    ...changeRunsRow,
+    scope: { ...ofRun, search },
+    target: ['instance_id', 'task_id'],
+    dryRun: 'dry_run',
+  },
   'JobService/EraseJobs': { ...changeRunsRow, scope: ofRun, target: ['instance_id', 'task_id'], dryRun: 'dry_run' },
   'JobService/ChangeWorkflow': { ...changeRunsRow, scope: ofRun, target: ['instance_id'] },
   'JobService/PreviewStepRetry': { ...changeRunsRow, scope: ofRun, effect: 'read' },
@@ -185,7 +198,12 @@ const rows: RpcRows = {
     route: 'both',
   },
 
-  'AdminService/GetInstance': { ...readRow, roles: clientRoles, scope: ofRun, waitField: 'wait' },
+  'AdminService/GetInstance': {
+    ...readRow,
+    roles: clientRoles,
+    scope: { ...ofRun, found: ({ instance }) => (instance ? groupOfJob(instance) : undefined) },
+    waitField: 'wait',
+  },
   'AdminService/WatchEnds': { roles: clientRoles, scope: 'stream', effect: 'read', route: 'both' },
   'AdminService/PollRuns': {
     ...readRow,
@@ -199,7 +217,7 @@ const rows: RpcRows = {
     scope: {
       ...groupsScope,
       list: { instances: groupOfJob },
-      search: { refused: 'in_payloads', forced: 'not_in_output' },
+      search,
     },
   },
   'AdminService/ListAttempts': { ...readRow, roles: clientRoles, scope: { run: 'instance_id' } },

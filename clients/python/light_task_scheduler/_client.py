@@ -150,8 +150,8 @@ class Client:
         finally:
             future.cancel()
 
-    def _get(self, instance_id: str) -> Json:
-        instance: Json = self.call("AdminService/GetInstance", self._name(instance_id))["instance"]
+    def _get(self, instance_id: str, **fields: bool) -> Json:
+        instance: Json = self.call("AdminService/GetInstance", {**self._name(instance_id), **fields})["instance"]
         return instance
 
     def _cancel(self, instance_id: str) -> Json:

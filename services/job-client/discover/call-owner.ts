@@ -1,6 +1,6 @@
 import type { Metadata } from '@grpc/grpc-js';
 import { groupIn, type Message } from '../../../shared/access/rpc-row.ts';
-import { rpcNamed } from '../../../shared/access/rpc-table.ts';
+import { arrivalWaitMs, rpcNamed } from '../../../shared/access/rpc-table.ts';
 import { LtsError } from '../../../shared/errors/lts-error.ts';
 import type { RequestOf, ResponseOf, UnaryName } from '../../../shared/grpc/methods.ts';
 import type { UnaryCall } from '../../../shared/grpc/unary-call.ts';
@@ -38,8 +38,14 @@ export function callOwner<Name extends UnaryName>(
 ): Promise<ResponseOf<Name>> {
   return callInNamespace(deps.namespace ?? '', name, request, (full) => {
     const group = groupIn(rpcNamed(name), full as Message);
-    return sendToOwner(deps, group, { name, request: full, metadata, signal }, timeoutMs) as Promise<ResponseOf<Name>>;
+    const call = { name, request: full, metadata, signal };
+    return sendToOwner(deps, group, call, timeoutMs, arrivalHoldMs(full as Message)) as Promise<ResponseOf<Name>>;
   });
+}
+
+/** Returns the time for which a tracker may hold a request until its job arrives. */
+export function arrivalHoldMs(request: Message): number {
+  return request['follow_submit'] === true ? arrivalWaitMs : 0;
 }
 
 /**

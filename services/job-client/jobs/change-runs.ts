@@ -6,9 +6,11 @@ import { type CallDeps, callOwner } from '../discover/call-owner.ts';
 import type { Canceller } from '../submit/canceller.ts';
 import {
   checkErasure,
+  checkJobCancel,
   checkJobName,
   checkJobRetry,
   isByRequestId,
+  type JobCancel,
   type JobName,
   type RunErasure,
   type RunName,
@@ -27,6 +29,31 @@ export async function cancelRun(
     ...(isByRequestId(name) && { request_id: name.request_id ?? '' }),
     node_group: inNamespace(deps.namespace ?? '', name.node_group || (await groupOf(deps, name))),
   });
+}
+
+/** Maximum number of ids in the result of a cancel. */
+const maxCancelledIds = 1_000;
+
+/** Cancels all pages of a filter, and sums them up like the cancel of a task. */
+export async function cancelMatching(deps: CallDeps, filter: JobCancel): Promise<ResponseOf<'JobService/CancelJob'>> {
+  const request = checkJobCancel(filter);
+  const ids: string[] = [];
+  let [count, isAnyRunning, token] = [0, false, ''];
+  do {
+    const page = await callOwner(deps, 'JobService/CancelJobs', { ...request, page_token: token }, stepTimeoutMs);
+    ids.push(...page.instances.slice(0, maxCancelledIds - ids.length).map(({ instance_id: id }) => id));
+    count += page.instances.length;
+    isAnyRunning ||= page.instances.some(({ state }) => state === 'INSTANCE_STATE_CANCELLING');
+    token = page.next_page_token;
+  } while (token !== '');
+  const outcome = count === 0 ? 'ALREADY_ENDED' : isAnyRunning ? 'CANCELLING' : 'CANCELLED';
+  return {
+    outcome: `CANCEL_OUTCOME_${outcome}`,
+    instance_ids: ids,
+    instance_count: count,
+    more: false,
+    schedule_id: '',
+  };
 }
 
 export async function retryRuns(deps: CallDeps, given: RunRetry): Promise<ResponseOf<'JobService/RetryJobs'>> {

@@ -1,4 +1,5 @@
 import type { GetInstanceRequest } from '../../../shared/grpc/generated/lts/v1/GetInstanceRequest.ts';
+import type { CancelJobsRequest } from '../../../shared/grpc/generated/lts/v1/CancelJobsRequest.ts';
 import type { InstanceState } from '../../../shared/grpc/generated/lts/v1/InstanceState.ts';
 import type { ListInstancesRequest } from '../../../shared/grpc/generated/lts/v1/ListInstancesRequest.ts';
 import type { RetryJobsRequest } from '../../../shared/grpc/generated/lts/v1/RetryJobsRequest.ts';
@@ -56,19 +57,30 @@ export interface JobFilter extends Omit<
 }
 
 /** Selects ended jobs to run again: one by its `instance_id`, or all that match the filter. */
-export interface JobRetry extends Omit<
-  RetryJobsRequest,
-  'states' | 'ended_from' | 'ended_before' | 'payload' | 'with_repaired'
-> {
+export interface JobRetry
+  extends
+    Omit<
+      RetryJobsRequest,
+      'states' | 'ended_from' | 'ended_before' | 'payload' | 'with_repaired' | 'failure_state' | 'min_duration'
+    >,
+    Pick<JobFilter, 'time_from' | 'time_before' | 'failure_state' | 'min_duration'> {
   node_group: string;
   /** Final states of the jobs. Default FAILED and LOST. Required if there is neither an id nor another filter. */
   states?: EnumName<'INSTANCE_STATE', FinalName>[];
-  /** Earliest end, inclusive: milliseconds since 1970 UTC, or a Date. */
+  /** The same as `time_from`, under its name in `erase`. */
   ended_from?: number | Date;
-  /** Latest end, exclusive. */
+  /** The same as `time_before`. */
   ended_before?: number | Date;
   /** New payload for the jobs: bytes, or a string that is sent as UTF-8. */
   payload?: Uint8Array | string;
+}
+
+/** Selects live jobs of one group to cancel, by the filter of `list`. It needs a field beside `node_group` and `task_id`. */
+export interface JobCancel extends Omit<
+  JobFilter,
+  'node_groups' | 'cause' | 'failure_state' | 'page_size' | 'page_token' | 'with_jobs' | 'with_steps' | 'by_arrival'
+> {
+  node_group: string;
 }
 
 /** A retry, in which an `instance_id` needs no group. */
@@ -127,6 +139,23 @@ const filterFields: Record<keyof ListInstancesRequest, FieldCheck> = {
   in_backoff: flag,
   min_duration: milliseconds,
 };
+/** The fields of a list's filter that retry and cancel share. */
+const sharedNames = [
+  'task_id',
+  'type',
+  'task_tracker',
+  'time_from',
+  'time_before',
+  'limit_key',
+  'text',
+  'in_payloads',
+  'not_in_output',
+  'min_duration',
+] as const;
+const cancelNames = [...sharedNames, 'node_group', 'states', 'in_backoff', 'parent', 'with_parts'] as const;
+const filterChecks = <Name extends keyof JobFilter>(names: readonly Name[]): Record<Name, FieldCheck> =>
+  Object.fromEntries(names.map((name) => [name, filterFields[name]])) as Record<Name, FieldCheck>;
+const cancelFields = filterChecks(cancelNames);
 const stepNames = texts(1_000);
 const eraseFields: Record<keyof EraseJobsRequest, FieldCheck> = {
   node_group: groupCheck,
@@ -142,8 +171,7 @@ const eraseFields: Record<keyof EraseJobsRequest, FieldCheck> = {
 };
 const retryFields: Record<Exclude<keyof RetryJobsRequest, '_payload' | 'with_repaired'>, FieldCheck> = {
   ...eraseFields,
-  cause: shortText,
-  task_tracker: shortText,
+  ...filterChecks([...sharedNames, 'cause', 'failure_state']),
   payload,
   only_failed: flag,
   from_start: flag,
@@ -191,7 +219,7 @@ export function checkJobFilter(filter: JobFilter): ListInstancesRequest {
   return checkRequest(filter, filterFields);
 }
 
-/** Fields that select the jobs to run again. */
+/** Fields that select the jobs of a change. */
 const selectorFields = [
   'instance_id',
   'task_id',
@@ -201,16 +229,49 @@ const selectorFields = [
   'ended_from',
   'ended_before',
   'cause',
+  'time_from',
+  'time_before',
+  'limit_key',
+  'text',
+  'min_duration',
+  'failure_state',
+  'in_backoff',
+  'parent',
 ] as const;
 
 export function checkJobRetry(retry: RunRetry): RetryJobsRequest {
   refuseEmptySelectors(retry, 'run again');
-  const request: RetryJobsRequest = checkRequest(retry, retryFields);
+  const { time_from: from, time_before: before, ...fields } = checkRequest(retry, retryFields);
+  if ((from ?? before) !== undefined && (fields['ended_from'] ?? fields['ended_before']) !== undefined)
+    refuse('time_from', from, 'give time_from and time_before, or ended_from and ended_before, not both kinds');
+  const request = {
+    ...(from !== undefined && { ended_from: from }),
+    ...(before !== undefined && { ended_before: before }),
+    ...fields,
+  } as RetryJobsRequest;
   // On the wire, false is the same as unset, which means true for both.
   if (request.only_failed === false && !(request.from_steps ?? request.succeeded_steps ?? request.skipped_steps))
     request.from_start ??= true;
   if (request.skip_repaired === false) request.with_repaired = true;
   return request;
+}
+
+/** Whether a cancel has a filter. A record with other fields, such as a job, names its task as a whole. */
+export function isCancelFilter(request: RunName | JobCancel): request is JobCancel {
+  const fields = Object.keys(typeof request === 'string' ? {} : (request ?? {}));
+  if (fields.includes('instance_id') || fields.includes('request_id')) return false;
+  if (fields.includes('task_id') && fields.some((field) => !(field in filterFields))) return false;
+  return fields.some((field) => !(field in nameFields));
+}
+
+export function checkJobCancel(filter: JobCancel): CancelJobsRequest {
+  refuseEmptySelectors(filter, 'cancel');
+  const checked = checkRequest(filter, cancelFields);
+  groupCheck(checked['node_group'] ?? '', 'node_group');
+  if (!selectorFields.some((field) => checked[field]))
+    refuse('the filter', 'without a condition', 'say which jobs, such as by states, type or limit_key');
+  const { time_from: from = 0, time_before: before = 0, ...fields } = checked;
+  return { ...fields, due_from: from, due_before: before } as CancelJobsRequest;
 }
 
 export function checkErasure(erasure: RunErasure): EraseJobsRequest {
@@ -219,9 +280,9 @@ export function checkErasure(erasure: RunErasure): EraseJobsRequest {
 }
 
 /** An empty value must not select all jobs of the group. */
-function refuseEmptySelectors(request: Partial<JobRetry>, action: string): void {
+function refuseEmptySelectors(request: object, action: string): void {
   for (const field of selectorFields) {
-    const value: unknown = request?.[field];
+    const value: unknown = (request as Values | undefined)?.[field];
     const isEmpty =
       value === undefined || value === null || value === '' || (Array.isArray(value) && value.length === 0);
     if (isEmpty && Object.hasOwn(request ?? {}, field))

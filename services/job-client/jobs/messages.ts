@@ -10,9 +10,9 @@ import { messageIdCheck } from '../../../shared/job/run-state.ts';
 import { backoffMs } from '../../../shared/time/backoff.ts';
 import { unreadMessages } from '../../../shared/workflow/unread-messages.ts';
 import { type CallDeps, callOwner } from '../discover/call-owner.ts';
-import { checkJobName, type RunName } from './check-requests.ts';
+import { type RunName } from './check-requests.ts';
 import { callTimeoutMs, signalRequest } from './signal-job.ts';
-import { readInstance } from './wait-for-end.ts';
+import { findRunId, followingSubmit } from './read-runs.ts';
 
 /** Options of a message. */
 export interface MessageOptions {
@@ -52,8 +52,10 @@ export class Messages {
     options: MessageOptions = {},
   ): Promise<SendMessageResponse__Output> {
     const { id = newId() } = optionsCheck(options, 'options') as MessageOptions;
-    const request = { ...(await signalRequest(this.#deps(), run, name, value)), message_id: id };
-    return callOwner(this.#deps(), 'JobService/SendMessage', request, callTimeoutMs);
+    return followingSubmit(this.#deps(), run, async (found) => {
+      const request = { ...(await signalRequest(this.#deps(), found, name, value)), message_id: id };
+      return callOwner(this.#deps(), 'JobService/SendMessage', request, callTimeoutMs);
+    });
   }
 
   /**
@@ -117,7 +119,7 @@ export class Messages {
 
   /** Lists the messages that a live or ended run has not received, oldest first. */
   async unread(run: RunName): Promise<RunMessage__Output[]> {
-    const { instance_id: id } = await readInstance(this.#deps(), { ...checkJobName(run), without_payload: true });
+    const id = await findRunId(this.#deps(), run);
     return unreadMessages((request) => callOwner(this.#deps(), 'JobService/ListMessages', request, callTimeoutMs), id);
   }
 }

@@ -2,7 +2,7 @@ import { toLtsError } from '../../../shared/errors/lts-error.ts';
 import { type ReadLine, RunLogReader } from '../../../shared/log/run-log-reader.ts';
 import { type CallDeps, callOwner } from '../discover/call-owner.ts';
 import type { RunName } from './check-requests.ts';
-import { findRun, runFinder } from './read-runs.ts';
+import { findRunId, searchRun } from './read-runs.ts';
 import { isRetryable, readInstance } from './wait-for-end.ts';
 
 /** A line of a run's log. */
@@ -34,7 +34,7 @@ function readerOf(deps: CallDeps, id: string, after?: string): RunLogReader {
 
 export async function readLogs(deps: CallDeps, run: RunName): Promise<LogLine[]> {
   const lines: LogLine[] = [];
-  for await (const line of readerOf(deps, (await findRun(deps, run)).id).newLines()) lines.push(line);
+  for await (const line of readerOf(deps, await findRunId(deps, run)).newLines()) lines.push(line);
   return lines;
 }
 
@@ -44,7 +44,7 @@ export async function* followLogs(
   run: RunName,
   { after, signal = new AbortController().signal }: FollowLogsOptions,
 ): AsyncGenerator<LogLine> {
-  const { id, nodeGroup } = await runFinder(deps, run)(signal);
+  const { id, nodeGroup } = await searchRun(deps, run, { follow_submit: true }, signal);
   const reader = readerOf(deps, id, after);
   const name = { instance_id: id, node_group: nodeGroup, without_payload: true };
   // The last lines may be stored after the end, so the log is read until a later read finds nothing.

@@ -1,8 +1,10 @@
+import { arrivalWaitMs } from '../../../shared/access/rpc-table.ts';
 import { LtsError, toLtsError } from '../../../shared/errors/lts-error.ts';
 import type { GetInstanceRequest } from '../../../shared/grpc/generated/lts/v1/GetInstanceRequest.ts';
 import type { Instance__Output } from '../../../shared/grpc/generated/lts/v1/Instance.ts';
 import { groupInNamespace } from '../../../shared/namespace/groups.ts';
 import { backoffMs } from '../../../shared/time/backoff.ts';
+import { realMonotonic } from '../../../shared/time/clock.ts';
 import { callOwner, type CallDeps } from '../discover/call-owner.ts';
 import { isWorthRepeating } from '../discover/owner-search.ts';
 
@@ -33,6 +35,8 @@ export interface AwaitedRun {
   isStored: boolean;
   /** Whether a run of another group counts as missing. */
   isGroupChecked?: boolean;
+  /** Whether the id may be that of a duplicate, or of a job in an outbox. */
+  followsSubmit?: boolean;
 }
 
 /** Reads one instance from the owner of its group. Throws INSTANCE_NOT_FOUND. */
@@ -63,26 +67,33 @@ export class EndWaiter {
   }
 
   /** Resolves with the ended run, whatever its state. Rejects with the reason of the signal, or the error of a poll. */
-  async end({ id, nodeGroup, isStored, isGroupChecked }: AwaitedRun, signal: AbortSignal): Promise<Instance__Output> {
+  async end(run: AwaitedRun, signal: AbortSignal): Promise<Instance__Output> {
     const { clock, namespace } = this.#deps;
+    const { nodeGroup, isStored, isGroupChecked } = run;
+    let { id, followsSubmit = false } = run;
     let group = namespace && nodeGroup ? groupInNamespace(namespace, nodeGroup, 'node_group') : nodeGroup;
     for (let tries = 0, misses = 0; ; tries++) {
       signal.throwIfAborted();
       const askedAt = clock.monotonic();
+      let polledAt = Infinity;
       try {
-        const instance =
-          (await this.#watch(id, group, signal)) ?? (await unlessAborted(this.#ask(id, group, signal), signal));
+        let instance = await this.#watch(id, group, signal);
+        polledAt = realMonotonic(clock);
+        instance ??= await unlessAborted(this.#ask(id, group, followsSubmit, signal), signal);
         if (instance !== undefined) {
           if (isGroupChecked && instance.job?.node_group !== group)
             throw new LtsError('INSTANCE_NOT_FOUND', `group ${group} has no instance ${id}`);
           group = instance.job?.node_group ?? group;
           if (instance.ended_at > 0) return instance;
+          if (followsSubmit) [id, followsSubmit] = [instance.instance_id, false];
           misses = 0;
         }
       } catch (error) {
         signal.throwIfAborted();
         const { reason } = toLtsError(error);
-        if (reason === 'INSTANCE_NOT_FOUND' ? !isStored && ++misses >= maxMisses : !isRetryable(reason)) throw error;
+        const wasAwaited = followsSubmit && realMonotonic(clock) - polledAt >= arrivalWaitMs;
+        if (reason === 'INSTANCE_NOT_FOUND' ? !isStored && (wasAwaited || ++misses >= maxMisses) : !isRetryable(reason))
+          throw error;
       }
       // A poll that is not held, or that fails, ends at once.
       const leftMs = backoffMs(tries, firstPauseMs, maxPauseMs) - (clock.monotonic() - askedAt);
@@ -110,14 +121,24 @@ export class EndWaiter {
   }
 
   /** Resolves with undefined if too many polls are open. */
-  async #ask(id: string, nodeGroup: string, signal: AbortSignal): Promise<Instance__Output | undefined> {
+  async #ask(
+    id: string,
+    nodeGroup: string,
+    followsSubmit: boolean,
+    signal: AbortSignal,
+  ): Promise<Instance__Output | undefined> {
     const owner = this.#deps.router.ownerOf(nodeGroup);
     if (this.#polls.get(owner) === maxPolls) return undefined;
     this.#countPolls(owner, 1);
     const isHeld = this.#longPolls < maxLongPolls;
     if (isHeld) this.#longPolls++;
     try {
-      const request = { instance_id: id, node_group: nodeGroup, without_payload: true };
+      const request = {
+        instance_id: id,
+        node_group: nodeGroup,
+        without_payload: true,
+        ...(followsSubmit && { follow_submit: true }),
+      };
       return await readInstance(this.#deps, { ...request, wait: isHeld ? longPollTimeoutMs : 0 }, signal);
     } finally {
       if (isHeld) this.#longPolls--;

@@ -8,7 +8,7 @@ import { callerLeft, type Handlers } from '../../../shared/grpc/handlers.ts';
 import type { MethodName, ResponseOf, UnaryName } from '../../../shared/grpc/methods.ts';
 import type { UnaryCall } from '../../../shared/grpc/unary-call.ts';
 import { newId } from '../../../shared/ids.ts';
-import { callAt, type CallDeps, pollOwner, sendToOwner } from '../discover/call-owner.ts';
+import { arrivalHoldMs, callAt, type CallDeps, pollOwner, sendToOwner } from '../discover/call-owner.ts';
 import { mergeNodes, mergeQueues } from './merge-status.ts';
 import { passedMetadata } from './passed-metadata.ts';
 import type { FailStore } from '../../../shared/failstore/fail-store.ts';
@@ -107,7 +107,8 @@ function pass(deps: ForwardDeps, rpc: Rpc, request: Message, call: UnaryCall): P
     const key = typeof route === 'object' ? textIn(request, route.by) : groupIn(rpc, request);
     // The tracker keeps a wait within these bounds.
     const heldMs = mayWait(rpc) ? Math.min(Math.max(Number(request[waitField] ?? maxWaitMs), 0), maxWaitMs) : 0;
-    return (rpc.isPoll ? pollOwner : sendToOwner)(deps, key, call, timeoutMs, heldMs) as Promise<Buffer>;
+    const send = rpc.isPoll ? pollOwner : sendToOwner;
+    return send(deps, key, call, timeoutMs, Math.max(heldMs, arrivalHoldMs(request))) as Promise<Buffer>;
   };
   if (route === 'node') return askTrackerOfNode(deps, call, textIn(request, rpc.target?.[0]));
   if (rpc.name === 'AdminService/ListNodes' && request['with_gateways'] === true && !request['may_run'])

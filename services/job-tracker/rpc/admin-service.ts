@@ -28,6 +28,7 @@ import { type ClusterDeps, clusterStatus, clusterSummary } from '../operations/s
 import { type ExplainDeps, explainTarget } from '../operations/status/explain/explain-instance.ts';
 import { findInstance, getInstance } from '../core/reads/find-instance.ts';
 import { textLimit } from '../core/reads/fit-texts.ts';
+import { followSubmit } from '../core/reads/follow-submit.ts';
 import { fittingWorkers } from '../core/reads/fitting-workers.ts';
 import type { GatewayList } from '../operations/status/nodes/gateway-list.ts';
 import { toAttempt } from '../core/reads/instance-views.ts';
@@ -73,7 +74,8 @@ export function adminService(handlers: Handlers, deps: AdminDeps): Record<string
   /** Addresses of the other owners, whose facts are missing in this reply. */
   const missing = (): string[] => deps.view.ownersBeside(deps.member()?.nodeId ?? '');
   return unaryHandlers<'AdminService'>(handlers, {
-    GetInstance: async (request) => getInstance(deps, await deps.requestIds.resolve(request)),
+    GetInstance: async (request) =>
+      request.follow_submit ? followSubmit(deps, request) : getInstance(deps, await deps.requestIds.resolve(request)),
     PollRuns: (request, call) => pollRuns(deps, request, callerLeft(call)),
     ListInstances: (request) => listInstances(deps, request),
     ListAttempts: (request) => listAttempts(deps, request),

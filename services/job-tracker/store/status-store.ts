@@ -41,8 +41,8 @@ export interface StatusStore extends JournalQueries, ScheduleQueries, KeyQueries
    * none its run state. The list ends with the row that brings it to `pageBytes`.
    */
   findInstances(ids: readonly string[]): Promise<(InstanceRow | undefined)[]>;
-  /** Whether the submit with this id was ignored as a duplicate. */
-  isIgnored(id: string): Promise<boolean>;
+  /** Returns the submit with this id, if it was ignored as a duplicate. */
+  findIgnored(id: string): Promise<IgnoredSubmit | undefined>;
   /** Lists the ignored duplicates of a group among a page of the arrivals after a sequence number. */
   listDuplicates(nodeGroup: string, afterSeq: number, until: number): Promise<DuplicatePage>;
   /** Returns those of these instances whose result is not delivered, dead or not. */
@@ -170,6 +170,12 @@ export interface InstanceFilter {
   /** Lists only instances that arrived before this sequence number. */
   before: number | undefined;
   limit: number;
+}
+
+/** The type of an ignored duplicate, and the run or schedule that had its task. */
+export interface IgnoredSubmit {
+  type: string;
+  existingId: string;
 }
 
 /** An instance as stored. */

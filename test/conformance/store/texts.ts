@@ -68,12 +68,12 @@ export function textSearches(fixture: () => StoreFixture): void {
     expect(rows[2]?.job?.toString('utf8', 0, 2)).toBe('cc');
   });
 
-  it('tells the id of an ignored duplicate from other ids', async () => {
+  it('leads from the id of an ignored duplicate to the run that had its task', async () => {
     const open = await OpenStore.of(fixture().connect());
     const [first, second] = [admit(), admit()];
     await open.commit([first, second]);
-    const answers = [first.id, second.id, newId()].map((id) => open.store.status.isIgnored(id));
-    expect(await Promise.all(answers)).toEqual([false, true, false]);
+    const answers = [first.id, second.id, newId()].map((id) => open.store.status.findIgnored(id));
+    expect(await Promise.all(answers)).toEqual([undefined, { type: second.type, existingId: first.id }, undefined]);
   });
 
   it('returns the same of many instances as of one', async () => {

@@ -195,8 +195,11 @@ export class MemoryStatus implements StatusStore {
     ).rows;
   }
 
-  isIgnored(id: string): Promise<boolean> {
-    return this.#run('isIgnored', ({ tables }) => tables.byId.get(id)?.first === 'duplicate');
+  findIgnored(id: string): ReturnType<StatusStore['findIgnored']> {
+    return this.#run('findIgnored', ({ tables }) => {
+      const row = tables.byId.get(id);
+      return row?.first === 'duplicate' ? { type: row.type, existingId: row.existingId } : undefined;
+    });
   }
 
   findRequests(keys: readonly string[]): ReturnType<StatusStore['findRequests']> {

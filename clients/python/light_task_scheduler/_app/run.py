@@ -1,14 +1,15 @@
 """A submitted job."""
 
 import asyncio
+import time
+from functools import partial
 from typing import Protocol, cast
 
 from .._client import Client
-from .._durations import Duration
+from .._durations import Duration, seconds_of
 from .._errors import LtsError
 from .._threads import off_loop
 from .._values import Json, encode
-from .arrival import aonce_arrived, once_arrived
 from .codec import write_typed
 from .status import RunStatus, run_status
 
@@ -29,13 +30,21 @@ class Run[Result]:
 
     def result(self, timeout: Duration | None = None) -> Result:
         """Waits for the return value. Raises JobFailed, or TimeoutError after the timeout."""
-        return self._result_of(once_arrived(self.instance_id, lambda: self._client._wait(self.instance_id, timeout)))
+        began_at = time.monotonic()
+        try:
+            run = self._client._wait(self.instance_id, timeout)
+        except LtsError as error:
+            run = self._client._wait(self._followed_id(error), _time_left(timeout, began_at))
+        return self._result_of(run)
 
     async def aresult(self, timeout: Duration | None = None) -> Result:
-        def wait() -> asyncio.Future[Json]:
-            return asyncio.wrap_future(self._client._begin_wait(self.instance_id, timeout))
-
-        return self._result_of(await aonce_arrived(self.instance_id, wait))
+        began_at = time.monotonic()
+        try:
+            run = await asyncio.wrap_future(self._client._begin_wait(self.instance_id, timeout))
+        except LtsError as error:
+            run_id = await off_loop(partial(self._followed_id, error))
+            run = await asyncio.wrap_future(self._client._begin_wait(run_id, _time_left(timeout, began_at)))
+        return self._result_of(run)
 
     def status(self) -> RunStatus:
         """Returns the state and the progress, without waiting."""
@@ -45,7 +54,12 @@ class Run[Result]:
         return await off_loop(self.status)
 
     def cancel(self) -> Json:
-        return once_arrived(self.instance_id, lambda: self._client._cancel(self.instance_id))
+        try:
+            return self._client._cancel(self.instance_id)
+        except LtsError as error:
+            # This only waits for the relay. The run that absorbed a duplicate is another submitter's.
+            self._followed_id(error)
+            return self._client._cancel(self.instance_id)
 
     async def acancel(self) -> Json:
         return await off_loop(self.cancel)
@@ -71,9 +85,13 @@ class Run[Result]:
         self._client.call(method, {**found, **request})
 
     def _read(self, **fields: bool) -> Json:
-        request: Json = {**self._client._name(self.instance_id), "without_payload": True, **fields}
-        reply = once_arrived(self.instance_id, lambda: self._client.call("AdminService/GetInstance", request))
-        return cast(Json, reply["instance"])
+        return self._client._get(self.instance_id, without_payload=True, follow_submit=True, **fields)
+
+    def _followed_id(self, error: LtsError) -> str:
+        """Returns the id of the run if the job was a duplicate, or still in lts_submit. Raises any other error again."""
+        if error.reason not in ("INSTANCE_NOT_FOUND", "DUPLICATE_IGNORED"):
+            raise error
+        return cast(str, self._read()["instance_id"])
 
     def _result_of(self, run: Json) -> Result:
         if run.get("truncated"):
@@ -95,6 +113,10 @@ def find_run[Result](client: Client, group: str, task_id: str, reader: ResultRea
         if error.reason != "INSTANCE_NOT_FOUND":
             raise
         return None
+
+
+def _time_left(timeout: Duration | None, began_at: float) -> float | None:
+    return None if timeout is None else max(0.0, round(seconds_of(timeout) - (time.monotonic() - began_at), 2))
 
 
 def _as_text(value: object) -> str:

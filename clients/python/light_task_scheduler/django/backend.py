@@ -71,9 +71,9 @@ class Backend(BaseTaskBackend):
         if self._db is not None and (row := find_row(self._db, str(result_id))):
             return self._result_of_row(row)
         try:
-            run = self.client._get(str(result_id))
+            run = self.client._get(str(result_id), follow_submit=True)
         except LtsError as error:
-            if error.reason in ("INSTANCE_NOT_FOUND", "INVALID_ARGUMENT"):
+            if error.reason in ("INSTANCE_NOT_FOUND", "DUPLICATE_IGNORED", "INVALID_ARGUMENT"):
                 raise TaskResultDoesNotExist(result_id) from error
             raise
         result = self._stored_result(run["instance_id"], run["job"])

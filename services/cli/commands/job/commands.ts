@@ -88,7 +88,7 @@ export const jobCommands: CommandSet = {
       headings: retryHeadings,
       examples: [
         'lts job retry 01a22c97-41e6-7000-9f81-ecd9429bf152',
-        'lts job retry --group demo --type report --ended-from -12h --dry-run',
+        'lts job retry --group demo --type report --from -12h --dry-run',
       ],
       exits: ['notFound'],
       exitMeanings: {

@@ -1,4 +1,5 @@
 import type { ValuesOf } from '../../../../shared/config/settings.ts';
+import { toLtsError } from '../../../../shared/errors/lts-error.ts';
 import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.ts';
 import type { WaitCause__Output } from '../../../../shared/grpc/generated/lts/v1/WaitCause.ts';
 import type { ClientHandler } from '../../command.ts';
@@ -11,7 +12,11 @@ import type { Target } from '../../target.ts';
 /** lts job explain: shows why a job does not run. */
 export const explainJob: ClientHandler<ValuesOf<typeof runOptions>> = async ({ args, options, target, output }) => {
   const name = instanceName(args[0], options);
-  const answer = await target.call('AdminService/ExplainInstance', name);
+  const answer = await target.call('AdminService/ExplainInstance', name).catch(async (error: unknown) => {
+    if (toLtsError(error).reason !== 'INSTANCE_NOT_FOUND') throw error;
+    const { instance_id, job } = await readInstance(target, { ...name, follow_submit: true });
+    return target.call('AdminService/ExplainInstance', { instance_id, node_group: job?.node_group ?? '' });
+  });
   const state = shortName(answer.state, 'INSTANCE_STATE');
   const free =
     answer.causes.length === 0

@@ -25,7 +25,11 @@ import { originalTaskId } from '../../../../shared/job/names/shown-task-id.ts';
 
 /** lts job get: shows one run with its job and its attempts. */
 export const getJob: ClientHandler<ValuesOf<typeof runOptions>> = async ({ args, options, target, output }) => {
-  const instance = await readInstance(target, { ...instanceName(args[0], options), with_parts: true });
+  const instance = await readInstance(target, {
+    ...instanceName(args[0], options),
+    with_parts: true,
+    follow_submit: true,
+  });
   const attempts = await readAttempts(target, instance.instance_id);
   const steps = await listSteps((request) => target.call('AdminService/ListInstances', request), instance);
   const hasParts = steps.length === 0 && !output.isJson;

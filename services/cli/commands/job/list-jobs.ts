@@ -12,7 +12,7 @@ import { groupFilter } from '../../options/group-filter.ts';
 import { formatTime } from '../../output/output.ts';
 import { parsePeriod } from '../../options/parse-time.ts';
 import { printPages } from '../../output/print-pages.ts';
-import { UsageError } from '../../usage-error.ts';
+import { sharedFilter } from './job-filter.ts';
 import { originalTaskId } from '../../../../shared/job/names/shown-task-id.ts';
 
 const maxMessageLength = 60;
@@ -39,22 +39,14 @@ const columnsFor = (isCsv: boolean): readonly Column<Instance__Output>[] => [
 export const listJobs: ClientHandler<ValuesOf<typeof listJobsOptions>> = async ({ options, target, output }) => {
   const now = systemClock.now();
   const { from, before } = options;
-  if (options.payloads && options.text === undefined)
-    throw new UsageError('--payloads goes with --text; to print payloads, use -o json');
   const filter: ListInstancesRequest = {
     ...groupFilter(options.group),
-    task_id: options.taskId ?? '',
+    ...sharedFilter(options),
     states: (options.state ?? []).map((state): InstanceState => `INSTANCE_STATE_${state}`),
-    type: options.type ?? '',
-    task_tracker: options.worker ?? '',
-    limit_key: options.limitKey ?? '',
     parent: options.parent ?? '',
     cause: options.cause ?? '',
     ...(options.failure && { failure_state: `FAILURE_STATE_${options.failure}` }),
     in_backoff: options.inBackoff,
-    min_duration: options.minDuration ?? 0,
-    text: options.text ?? '',
-    in_payloads: options.payloads,
     with_parts: options.parts,
     ...parsePeriod(from, before, now),
     with_jobs: output.isJson,

@@ -43,6 +43,16 @@ export const listJobsOptions = {
   limit: { schema: int({ min: 1, max: 100_000 }), default: 50, description: 'Maximum number of jobs, newest first.' },
 } as const;
 
+/** The filters of the list that cancel and retry share. */
+const sharedFilters = {
+  limitKey: listJobsOptions.limitKey,
+  minDuration: listJobsOptions.minDuration,
+  text: listJobsOptions.text,
+  payloads: listJobsOptions.payloads,
+  from: listJobsOptions.from,
+  before: listJobsOptions.before,
+} as const;
+
 export const cancelOptions = {
   ...runOptions,
   taskId: {
@@ -54,12 +64,13 @@ export const cancelOptions = {
     schema: list(choice(['WAITING', 'READY', 'EXECUTING'])),
     description: 'Cancels only jobs in these states. Can be repeated.',
   },
-  dueFrom: {
-    ...time,
-    description:
-      'Cancels only jobs that are due at this time or later: 2026-12-31T23:00:00Z, +1h, now, or milliseconds since 1970.',
-  },
-  dueBefore: { ...time, description: 'Cancels only jobs that are due before this time.' },
+  worker: listJobsOptions.worker,
+  ...sharedFilters,
+  dueFrom: { ...time, description: 'The same as --from.' },
+  dueBefore: { ...time, description: 'The same as --before.' },
+  inBackoff: listJobsOptions.inBackoff,
+  parent: listJobsOptions.parent,
+  parts: { ...listJobsOptions.parts, description: 'Cancels matching parts too, whether or not their run matches.' },
   all: {
     schema: bool(),
     default: false,
@@ -82,7 +93,9 @@ export const retryOptions = {
     description: 'Only these states. Can be repeated. Default: FAILED and LOST.',
   },
   cause: causeOption,
+  failure: listJobsOptions.failure,
   worker: { schema: text({ word: 'id' }), description: 'Only jobs that ended on this TaskTracker.' },
+  ...sharedFilters,
   endedFrom: {
     ...time,
     description:

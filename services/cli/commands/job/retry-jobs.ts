@@ -4,7 +4,6 @@ import type { RetriedJob__Output } from '../../../../shared/grpc/generated/lts/v
 import type { RetryJobsRequest } from '../../../../shared/grpc/generated/lts/v1/RetryJobsRequest.ts';
 import type { RetryJobsResponse__Output } from '../../../../shared/grpc/generated/lts/v1/RetryJobsResponse.ts';
 import { LtsError } from '../../../../shared/errors/lts-error.ts';
-import { systemClock } from '../../../../shared/time/clock.ts';
 import type { Column } from '../../output/columns.ts';
 import type { ClientCall, ClientHandler } from '../../command.ts';
 import type { retryOptions } from './options.ts';
@@ -14,7 +13,7 @@ import type { ExitName } from '../../exit-codes.ts';
 import { readInstance, refuseEmptyState, stateOf, withJobIdentityOnly } from '../../runs/instances.ts';
 import { readPayload } from '../../options/read-input.ts';
 import { type Output, shortName } from '../../output/output.ts';
-import { parsePeriod } from '../../options/parse-time.ts';
+import { filterOfChange, hasSharedFilter, periodOfChange } from './job-filter.ts';
 import { printPages } from '../../output/print-pages.ts';
 import { refuseRepeats } from '../../options/repeated-flags.ts';
 import type { Target } from '../../target.ts';
@@ -98,32 +97,29 @@ function printRetried(output: Output, retried: RetriedJob__Output): void {
   if (!output.isJson) printPlan(output, { plan });
 }
 
-function hasFilter({ taskId, type, state, cause, worker, endedFrom, endedBefore, limit, all }: RetryOptions): boolean {
-  return (
-    all || [taskId, type, state, cause, worker, endedFrom, endedBefore, limit].some((value) => value !== undefined)
-  );
+function hasFilter(options: RetryOptions): boolean {
+  const { taskId, state, cause, failure, endedFrom, endedBefore, limit, all } = options;
+  const own = [taskId, state, cause, failure, endedFrom, endedBefore, limit];
+  return all || hasSharedFilter(options) || own.some((value) => value !== undefined);
 }
 
 function filterRequest({ options, repeated }: ClientCall<RetryOptions>): RetryJobsRequest {
-  const { group, taskId, type, state, worker, endedFrom, endedBefore, dryRun, wait } = options;
+  const { group, state, endedFrom, endedBefore, dryRun, wait } = options;
   if (group === undefined) throw new UsageError('name the job by its instance id, or the group of the jobs: --group');
   if (wait) throw new UsageError('--wait needs an instance id');
   if (options.fromStep ?? options.succeededStep ?? options.skipStep)
     throw new UsageError('--from-step, --succeeded-step and --skip-step need an instance id');
   if (!hasFilter({ ...options, limit: undefined }))
-    throw new UsageError(
-      'say which jobs: --task-id, --type, --state, --cause, --worker, --ended-from, --ended-before, or --all',
-    );
+    throw new UsageError('say which jobs: a filter of lts job list, such as --type, --state or --limit-key, or --all');
   refuseEmptyState(options);
   refuseRepeats(repeated);
-  const period = parsePeriod(endedFrom, endedBefore, systemClock.now(), '--ended-');
+  const period = periodOfChange(options, '--ended-', [endedFrom, endedBefore]);
   return {
     node_group: group,
-    task_id: taskId ?? '',
-    type: type ?? '',
+    ...filterOfChange(options),
     states: (state ?? (['FAILED', 'LOST'] as const)).map((name): InstanceState => `INSTANCE_STATE_${name}`),
     cause: options.cause ?? '',
-    task_tracker: worker ?? '',
+    ...(options.failure && { failure_state: `FAILURE_STATE_${options.failure}` }),
     ended_from: period.time_from,
     ended_before: period.time_before,
     dry_run: dryRun,

@@ -34,7 +34,7 @@ export const showLogs: ClientHandler<ValuesOf<typeof logsOptions>> = async ({ ar
   if (options.after !== undefined && options.last !== undefined)
     throw invalidField('after', 'give --after or --last, not both');
   const name = instanceName(args[0], options);
-  const instanceId = name.instance_id === '' ? (await readInstance(target, name)).instance_id : name.instance_id;
+  const { instance_id: instanceId } = await readInstance(target, { ...name, follow_submit: true });
   const reader = new LogReader(instanceId, options.attempt ?? 0, target, output);
   if (options.last !== undefined) await reader.skipTo(options.last);
   if (options.after !== undefined) reader.skipPast(options.after);

@@ -40,7 +40,7 @@ function actionsOnFailures(filter: Filter): Action[] {
   const [endedFrom, endedBefore] = [Number(filter.time_from ?? 0), Number(filter.time_before ?? 0)];
   const which = { filter: { task_id, type, task_tracker, cause }, endedFrom, endedBefore };
   const groups = group === '' ? [] : [group];
-  // RetryJobs and DismissFailures lack these filters, so the page finds the runs and names each.
+  // DismissFailures and the page of a bulk retry lack these filters, so the page finds the runs and names each.
   const isOfOtherState = (filter.failure_state ?? 'FAILURE_STATE_OPEN') !== 'FAILURE_STATE_OPEN';
   const isById = Boolean(filter.text || filter.limit_key || filter.min_duration || isOfOtherState);
   const dismiss = async (): Promise<void> =>
@@ -61,15 +61,23 @@ function actionsOnLiveRuns(filter: Filter, choice: string): Action[] {
   if (usual === undefined || filter.cause) return [];
   const [from, before] = [Number(filter.time_from ?? 0), Number(filter.time_before ?? 0)];
   const isSearch = Boolean(filter.text || filter.limit_key || filter.task_tracker || filter.min_duration);
+  const { task_tracker = '', limit_key = '', min_duration = 0, in_backoff = false } = filter;
+  const which = {
+    task_id,
+    type,
+    task_tracker,
+    limit_key,
+    min_duration,
+    in_backoff,
+    due_from: from,
+    due_before: before,
+  };
   const cancel: Action = {
     label: t.cancelAll,
     method: 'JobService/CancelJobs',
     group,
     isDangerous: true,
-    run: () =>
-      isSearch || task_id || filter.in_backoff
-        ? cancelFound(filter, usual)
-        : cancelAll(group, { type, due_from: from, due_before: before }, usual),
+    run: () => (filter.text ? cancelFound(filter, usual) : cancelAll(group, which, usual)),
   };
   if (!filter.in_backoff) return [cancel];
   const runNow = async (): Promise<void> =>

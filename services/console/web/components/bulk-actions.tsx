@@ -168,7 +168,7 @@ export async function cancelAll(group: string, filter: Cancel, usual: readonly s
   });
 }
 
-/** Cancels the runs of a search that CancelJobs has no filter for. It cancels by id, waiting runs first. */
+/** Cancels the runs of a text search, among which the user may choose. It cancels by id, waiting runs first. */
 export async function cancelFound(
   search: Request<'AdminService/ListInstances'>,
   usual: readonly string[],

@@ -29,7 +29,12 @@ import { escapeInvisible } from '../format.ts';
 
 /** Page of one run: wait causes, attempts, log and actions. */
 export function Run({ id }: { id: string }): JSX.Element {
-  const found = useWatch('AdminService/GetInstance', { instance_id: id, with_steps: true, with_parts: true });
+  const found = useWatch('AdminService/GetInstance', {
+    instance_id: id,
+    with_steps: true,
+    with_parts: true,
+    follow_submit: true,
+  });
   return (
     <Loaded watched={found}>{({ instance }) => (instance === undefined ? null : <RunDetails run={instance} />)}</Loaded>
   );

@@ -8,16 +8,20 @@ import { isHoldPart } from '../../../../shared/workflow/changed-steps.ts';
 import type { Ownership } from '../ownership/ownership.ts';
 import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 import type { Cancellation } from './cancellation.ts';
-import { pageSize } from '../../../../shared/grpc/pages.ts';
+import type { RepairStore } from '../reads/repairs/failure-states.ts';
+import { checkRowFilter, RowMatcher } from '../reads/row-filter.ts';
+import type { InstanceState } from '../../store/instance-state.ts';
+import { partsTask } from '../../store/task-key.ts';
+import { pageSize, pageToken } from '../../../../shared/grpc/pages.ts';
 
 /** Maximum number of tasks that one call reads. It equals the number that one commit ends. */
 const maxTasks = 1_000;
-/** Form of a page token, which is the key of a task. */
+/** Form of a page token, which is the key of a task or a sequence number. */
 const tokenForm = /^[^\0]{0,2000}$/;
 
 export interface CancelManyDeps {
   ownership: Ownership;
-  store: WithStatus<'listLive'>;
+  store: RepairStore & WithStatus<'listLive'>;
   cancellation: Cancellation;
   clock: Clock;
 }
@@ -39,13 +43,32 @@ export async function cancelMany(deps: CancelManyDeps, request: CancelJobsReques
   const size = pageSize(request.page_size, maxTasks, maxTasks);
   if (!tokenForm.test(token))
     throw invalidField('page_token', 'page_token is not from an earlier answer; start without one');
+  checkRowFilter(request);
   const fits = filterOf(request);
   const partition = deps.ownership.require(nodeGroup);
-  const page = await deps.store.status.listLive(nodeGroup, token, size);
+  const page = await readLive(deps, request, size);
   // A hold ends with its run. Cancelling it alone would release that run.
-  const found = page.rows.filter((row) => fits(row) && !(row.parent !== undefined && isHoldPart(row.taskId)));
+  const fitting = page.rows.filter((row) => fits(row) && !(row.parent !== undefined && isHoldPart(row.taskId)));
+  const found = await new RowMatcher(deps.store, request).all(fitting, deps.clock.now());
   const rows = request.dry_run ? found : await cancelAll(deps, partition, found);
-  return { rows, nextToken: page.nextAfter ?? '' };
+  return { rows, nextToken: page.nextToken };
+}
+
+/** Reads a page of live rows, in which the runs of a task are in the order of their arrival. */
+async function readLive(
+  { store }: CancelManyDeps,
+  { node_group: nodeGroup, task_id: task, parent, page_token: token }: CancelJobsRequest__Output,
+  limit: number,
+): Promise<CancelledPage> {
+  if (task === '' && parent === '') {
+    const { rows, nextAfter = '' } = await store.status.listLive(nodeGroup, token, limit);
+    return { rows, nextToken: nextAfter };
+  }
+  // The newest page comes first, so that no run starts in the place of a cancelled one.
+  const taskId = parent === '' ? task : partsTask(parent);
+  const filter = { nodeGroup, taskId, states: cancellableStates, before: pageToken(token), limit };
+  const { rows, nextBefore = '' } = await store.status.listInstances(filter);
+  return { rows: rows.toReversed(), nextToken: String(nextBefore) };
 }
 
 /** Cancels rows. A job that waits behind another of its task goes first, so that it cannot start in between. */
@@ -67,17 +90,18 @@ async function cancelAll(
   return done.toReversed().flat();
 }
 
-const cancellableStates = ['WAITING', 'READY', 'EXECUTING'];
+const cancellableStates: readonly InstanceState[] = ['WAITING', 'READY', 'EXECUTING'];
 
 function filterOf({
   type,
+  task_tracker: worker,
   states,
   due_from: from,
   due_before: before,
   created_before: createdBefore,
 }: CancelJobsRequest__Output): (row: InstanceRow) => boolean {
   const named = states.map((state) => String(state).replace('INSTANCE_STATE_', ''));
-  const wrong = named.find((state) => !cancellableStates.includes(state));
+  const wrong = named.find((state) => !cancellableStates.includes(state as InstanceState));
   if (wrong !== undefined)
     throw invalidField('states', `states has ${quoted(wrong)}; use ${cancellableStates.join(', ')}`);
   refuseSeconds('due_from', from);
@@ -89,8 +113,10 @@ function filterOf({
     return (
       wanted.has(row.state) &&
       (type === '' || row.type === type) &&
+      (worker === '' || row.worker === worker) &&
       row.dueAt >= from &&
-      (before === 0 || row.dueAt < before)
+      // As in a list, a run that waits for something other than a time is not due.
+      (before === 0 || (row.dueAt < before && row.waitsFor === undefined))
     );
   };
 }

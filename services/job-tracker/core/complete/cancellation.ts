@@ -67,7 +67,7 @@ export class Cancellation {
         'INSTANCE_NOT_FOUND',
         id === ''
           ? `group ${nodeGroup} has no task ${taskId} to cancel; it has ended, or the id or the group is wrong`
-          : `group ${nodeGroup} has no instance ${id}; check the id and the group`,
+          : `group ${nodeGroup} has no instance ${id}; check the id and the group, or it was an ignored duplicate, whose id cancels nothing`,
       );
     }
     return toResponse(done);

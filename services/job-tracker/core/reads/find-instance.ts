@@ -37,7 +37,7 @@ export interface FindDeps {
     | 'listInstances'
     | 'findJobs'
     | 'listByIds'
-    | 'isIgnored'
+    | 'findIgnored'
     | 'findStates'
     | 'listChunks'
   >;
@@ -47,7 +47,7 @@ export interface FindDeps {
   clock: Clock;
 }
 
-type WaitDeps = FindDeps & { store: WithStatus<'findStates'>; runEnds: Pick<RunEnds, 'watch'> };
+export type WaitDeps = FindDeps & { store: WithStatus<'findStates'>; runEnds: Pick<RunEnds, 'watch'> };
 
 /** Returns one instance. With `wait` it returns when the instance has ended. */
 export async function getInstance(deps: WaitDeps, request: GetInstanceRequest__Output): Promise<GetInstanceResponse> {
@@ -59,7 +59,7 @@ export async function getInstance(deps: WaitDeps, request: GetInstanceRequest__O
       wait > 0 &&
       id !== '' &&
       toLtsError(error).reason === 'INSTANCE_NOT_FOUND' &&
-      (await store.status.isIgnored(id))
+      (await store.status.findIgnored(id))
     )
       throw ignoredDuplicate(id);
     throw error;
@@ -87,7 +87,7 @@ export async function getInstance(deps: WaitDeps, request: GetInstanceRequest__O
 
 /** Returns the error for a caller that waits for a job which was ignored as a duplicate. */
 export function ignoredDuplicate(id: string): LtsError {
-  return new LtsError('DUPLICATE_IGNORED', `job ${id} was ignored: another job had its task_id; look up the task`);
+  return new LtsError('DUPLICATE_IGNORED', `job ${id} was ignored: another job had its task_id`);
 }
 
 async function scheduleStreamOf({ status }: FindDeps['store'], row: InstanceRow): Promise<GetInstanceResponse> {

@@ -19,7 +19,7 @@ import type { Searches } from '../../core/reads/searches.ts';
 import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 import type { ScheduleControl } from '../schedules/edits/schedule-control.ts';
 import type { Admission } from '../../core/admit/admission.ts';
-import { causeOf } from '../../core/reads/failure-cause.ts';
+import { checkRowFilter, hasRowFilter, RowMatcher } from '../../core/reads/row-filter.ts';
 import { endedFilter } from '../../core/reads/ended-filter.ts';
 import { FailureStates, type RepairStore } from '../../core/reads/repairs/failure-states.ts';
 import { judgePlan } from './judge-plan.ts';
@@ -121,10 +121,11 @@ async function rerunByFilter(
     (before) => searches.run(() => store.status.listInstances({ ...filter, before })),
     request.page_token,
   );
+  const matcher = new RowMatcher(store, request);
   let [plansLength, dismissed] = [0, 0];
   do {
     const found = await order.next(Math.min(chunkRows, max - done.answers.length));
-    const matching = found.filter((row) => request.cause === '' || causeOf(row) === request.cause);
+    const matching = await matcher.all(found, clock.now());
     // A step or part runs again with its run.
     const runs = await where(matching, async (row) => (await enclosingRunOf(store, row)) === undefined);
     const outermost = runs.filter(({ dismissal }) => dismissal === undefined);
@@ -284,8 +285,10 @@ function check(request: RetryJobsRequest__Output): void {
   if (!groupForm.test(nodeGroup)) refuse(`node_group is ${quoted(nodeGroup)}; name the group of the jobs`);
   if (id !== '' && !isId(id)) refuse(`instance_id is ${quoted(id)}; use the UUIDv7 that submit gave`);
   if (taskId !== '' && !isTaskId(taskId)) refuse(`task_id is ${quoted(taskId)}; use the task_id of the job`);
+  checkRowFilter(request);
   const hasFilter =
-    taskId + request.type + request.task_tracker + request.cause !== '' ||
+    taskId + request.type + request.task_tracker + request.cause + request.text !== '' ||
+    hasRowFilter(request) ||
     request.states.length > 0 ||
     from !== 0 ||
     before !== 0;
@@ -301,5 +304,5 @@ function check(request: RetryJobsRequest__Output): void {
   if (payload !== undefined) checkJob({ task_id: 'retry', node_group: nodeGroup, payload });
   // An omitted id must not select all failed jobs.
   if (id === '' && !hasFilter)
-    refuse('give instance_id, or say which jobs: states, such as FAILED, task_id, type, cause or a time');
+    refuse('give instance_id, or say which jobs: states, such as FAILED, task_id, type, limit_key, cause or a time');
 }

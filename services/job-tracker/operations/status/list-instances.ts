@@ -5,8 +5,6 @@ import { quoted } from '../../../../shared/errors/quoted.ts';
 import type { Instance } from '../../../../shared/grpc/generated/lts/v1/Instance.ts';
 import type { ListInstancesRequest__Output } from '../../../../shared/grpc/generated/lts/v1/ListInstancesRequest.ts';
 import type { ListInstancesResponse } from '../../../../shared/grpc/generated/lts/v1/ListInstancesResponse.ts';
-import { withoutOutput } from '../../../../shared/job/failure-output.ts';
-import { isId } from '../../../../shared/ids.ts';
 import { refuseSeconds } from '../../../../shared/job/field-checks.ts';
 import { runStates } from '../../../../shared/job/run-states.ts';
 import type { Clock } from '../../../../shared/time/clock.ts';
@@ -14,22 +12,19 @@ import type { Ownership } from '../../core/ownership/ownership.ts';
 import { type InstanceState } from '../../store/instance-state.ts';
 import { isChosen } from '../../store/group-choice.ts';
 import type { OwnedGroups } from '../../core/queue/owned-groups.ts';
-import { mainKeyOf, storedKeyOf } from '../../store/key-store.ts';
 import { partsTask } from '../../store/task-key.ts';
 import type { InstanceFilter, InstanceRow, StatusStore, WithStatus } from '../../store/status-store.ts';
-import { page, pageBytes } from '../../store/page.ts';
-import { causeOf, failedStates } from '../../core/reads/failure-cause.ts';
+import { page } from '../../store/page.ts';
+import { failedStates } from '../../core/reads/failure-cause.ts';
 import { toInstance } from '../../core/reads/instance-views.ts';
 import { chosenGroups } from '../../core/reads/chosen-groups.ts';
 import { isPartsToken, listParts, type TokenPage } from './list-parts.ts';
 import { type SearchClock, searchReads } from '../../core/reads/paging.ts';
 import { stepCountsOf } from '../../core/reads/step-counts.ts';
-import { TextSearch } from '../../core/reads/text-search.ts';
-import { type JobTexts, runsWithTexts } from '../../core/reads/titles.ts';
+import { checkRowFilter, hasRowFilter, RowMatcher } from '../../core/reads/row-filter.ts';
+import { runsWithTexts } from '../../core/reads/titles.ts';
 import { listed, withJobs } from '../../core/reads/with-jobs.ts';
 import { pageSize, pageToken } from '../../../../shared/grpc/pages.ts';
-import { asKey } from '../../../../shared/job/names/hashed-names.ts';
-import { searchText } from '../../../../shared/job/names/name-rule.ts';
 
 export interface ListDeps {
   store: RepairStore & WithStatus<'listInstances' | 'listByIds' | 'listLive' | 'findJobs'>;
@@ -79,11 +74,6 @@ function needsScan(request: ListInstancesRequest__Output): boolean {
   return request.cause + request.text !== '' || hasRowFilter(request);
 }
 
-function hasRowFilter(request: ListInstancesRequest__Output): boolean {
-  const { limit_key: key, failure_state: state, in_backoff: inBackoff, min_duration: minMs } = request;
-  return Boolean(key || inBackoff || minMs || (state && state !== 'FAILURE_STATE_UNSPECIFIED'));
-}
-
 /** Searches among all instances. */
 async function search(
   deps: ListDeps,
@@ -124,89 +114,23 @@ async function listWanted(
   request: ListInstancesRequest__Output,
 ): Promise<InstancePage> {
   const runs: InstanceRow[] = [];
-  const failures = new FailureStates(store);
+  const matcher = new RowMatcher(store, request);
   let { before } = filter;
   for (const limit of searchReads(filter.limit, clock)) {
     const read = await store.status.listInstances({ ...filter, before, limit });
-    const rows = await inFailureState(failures, longEnough(read.rows, request, clock.now()), request);
-    const found = await wantedOf(store, { ...read, rows }, request);
-    runs.push(...found.rows);
+    const { found, stoppedAt } = await matcher.first(read.rows, clock.now());
+    runs.push(...found);
     const taken = page(runs, filter.limit, ({ message }) => message);
     if (taken.full) return { rows: taken.rows, nextBefore: taken.rows.at(-1)?.seq };
-    before = found.nextBefore;
+    before = stoppedAt?.seq ?? read.nextBefore;
     if (before === undefined) break;
   }
   return { rows: runs, nextBefore: before };
 }
 
-/** Returns the runs whose last attempt has taken, or has been running for, the requested time. */
-function longEnough(
-  rows: InstanceRow[],
-  { min_duration: minMs }: ListInstancesRequest__Output,
-  now: number,
-): InstanceRow[] {
-  if (minMs === 0) return rows;
-  return rows.filter(({ lastAttempt, endedAt }) => lastAttempt && (endedAt || now) - lastAttempt.assignedAt >= minMs);
-}
-
-async function inFailureState(
-  failures: FailureStates,
-  rows: InstanceRow[],
-  { failure_state: wanted }: ListInstancesRequest__Output,
-): Promise<InstanceRow[]> {
-  if (wanted === 'FAILURE_STATE_UNSPECIFIED') return rows;
-  await failures.add(rows);
-  return rows.filter((row) => failures.fieldsOf(row).failure_state === wanted);
-}
-
-/** Applies the other filters that no index covers. The page ends earlier if its jobs are too large to be read at once. */
-async function wantedOf(
-  store: ListDeps['store'],
-  { rows, nextBefore }: InstancePage,
-  request: ListInstancesRequest__Output,
-): Promise<InstancePage> {
-  const { parent, with_parts: withParts, cause, text, in_payloads: inPayloads } = request;
-  // A typed job has a hash in place of a long key.
-  const key = storedKeyOf(asKey(request.limit_key));
-  const fitting = rows.filter(
-    (row) =>
-      (request.in_backoff ? row.inBackoff : parent !== '' || withParts || row.parent === undefined) &&
-      (cause === '' || causeOf(row) === cause) &&
-      (key === '' || mainKeyOf(row.limitKey ?? '') === key),
-  );
-  if (text === '') return { rows: fitting, nextBefore };
-  const wanted = new TextSearch(text);
-  const hasText = ({
-    id,
-    taskId,
-    originalTaskId,
-    type,
-    title,
-    description,
-    message,
-  }: InstanceRow & JobTexts): boolean =>
-    id === text ||
-    wanted.isIn(
-      taskId,
-      originalTaskId,
-      type,
-      title,
-      description,
-      request.not_in_output ? withoutOutput(message) : message,
-    );
-  const described = await runsWithTexts(store, fitting, pageBytes);
-  const jobs = inPayloads ? await store.status.findJobs(described.map(({ id }) => id)) : undefined;
-  const read = described.slice(0, jobs?.length);
-  return {
-    rows: read.filter((row, i) => hasText(row) || (jobs !== undefined && wanted.isInJob(jobs[i] as Buffer))),
-    nextBefore: read.length < fitting.length ? read.at(-1)?.seq : nextBefore,
-  };
-}
-
 function instanceFilter(request: ListInstancesRequest__Output): Omit<InstanceFilter, 'limit' | 'before'> {
   const { time_from: from, time_before: until } = request;
-  searchText(request.text, 'text');
-  searchText(request.limit_key, 'limit_key');
+  checkRowFilter(request);
   refuseSeconds('time_from', from);
   refuseSeconds('time_before', until);
   if (from < 0 || until < 0 || (until > 0 && until <= from))
@@ -214,10 +138,6 @@ function instanceFilter(request: ListInstancesRequest__Output): Omit<InstanceFil
       'time_from',
       `time_from is ${from} and time_before ${until}; use milliseconds since 1970, the later one in time_before, or 0`,
     );
-  if (request.parent !== '' && (!isId(request.parent) || request.task_id !== ''))
-    throw invalidField('parent', `parent is ${quoted(request.parent)}; give the id of a run, and no task_id`);
-  if (request.min_duration < 0)
-    throw invalidField('min_duration', `min_duration is ${request.min_duration}; use milliseconds, or 0 for any`);
   const isOfFailures = request.cause !== '' || request.failure_state !== 'FAILURE_STATE_UNSPECIFIED';
   return {
     inBackoff: request.in_backoff,

@@ -149,6 +149,7 @@ public class TestProgram {
       }
       case "batches" -> done(job, runBatches(job, action.text.lines().toList()));
       case "keyed" -> done(job, runKeyed(job, action));
+      case "follow" -> done(job, follow(job, action));
       case "waits" -> waitForMany(job, action.count);
       default -> obeyInJava(job, action);
     };
@@ -241,6 +242,17 @@ public class TestProgram {
       Thread.sleep(100);
     }
     return done(job, "released");
+  }
+
+  static String follow(JobContext job, Action action) throws Exception {
+    var run = workerClient.withTimeout(PATIENT).run(action.text);
+    note("tick", job);
+    try {
+      if (action.count == 2) return String.valueOf(run.cancel());
+      return action.count == 1 ? run.info().id() : run.result(String.class, PATIENT);
+    } catch (LtsException error) {
+      return error.reason();
+    }
   }
 
   static Object waitForMany(JobContext job, int count) throws Exception {

@@ -93,6 +93,19 @@ async function waitForMany(context: RunnerContext, count: number): Promise<strin
   return String(ends.filter(({ message }, at) => message === `${at}`).length);
 }
 
+async function follow(context: RunnerContext, { text: instance_id, count }: Action): Promise<string> {
+  const client = new JobClient(clientOptions);
+  note('tick', context);
+  try {
+    if (count === 2) return await client.cancel({ instance_id }).then(() => 'true');
+    return count === 1 ? (await client.get({ instance_id })).instance_id : (await client.wait({ instance_id })).message;
+  } catch (error) {
+    return (error as LtsError).reason;
+  } finally {
+    await client.close();
+  }
+}
+
 const actions: Record<string, (context: RunnerContext, action: Action) => unknown> = {
   return: (_, { text }) => text,
   throw: (_, { text, count }) => Promise.reject(new Error(text.repeat(count))),
@@ -110,6 +123,7 @@ const actions: Record<string, (context: RunnerContext, action: Action) => unknow
   input: ({ inputs }, { text }) => inputs[text],
   period: ({ period }) => `${period?.from.getTime()} ${period?.until.getTime()} ${period?.date}`,
   cut: () => cutText,
+  follow,
   waits: (context, { count }) => waitForMany(context, count),
   signals: ({ signals }, { text }) =>
     text

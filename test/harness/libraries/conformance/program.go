@@ -61,6 +61,26 @@ func hold(ctx context.Context, attempt *lts.Attempt, beforeTick func()) (string,
 	return "", ctx.Err()
 }
 
+func follow(ctx context.Context, job *lts.Job[action]) (result string, err error) {
+	run := lts.Define[action](options.Group+"-idle", "obey").Run(job.Payload.Text)
+	note("tick", job.Attempt)
+	switch job.Payload.Count {
+	case 1:
+		var status lts.RunStatus
+		status, err = client.Status(ctx, run)
+		result = status.RunID
+	case 2:
+		_, err = client.Cancel(ctx, run)
+		result = "true"
+	default:
+		err = client.Wait(ctx, run, &result)
+	}
+	if refusal, ok := errors.AsType[*lts.Error](err); ok {
+		return refusal.Reason, nil
+	}
+	return result, err
+}
+
 func waitForMany(ctx context.Context, job *lts.Job[action]) (string, error) {
 	idle := options.Group + "-idle"
 	var submits, waits sync.WaitGroup
@@ -177,6 +197,8 @@ func obey(ctx context.Context, job *lts.Job[action]) (string, error) {
 		return runKeyed(ctx, job)
 	case "batches":
 		return runBatches(ctx, job)
+	case "follow":
+		return follow(ctx, job)
 	case "waits":
 		return waitForMany(ctx, job)
 	case "swallow":

@@ -121,6 +121,20 @@ def waits(task: Task, action: Any) -> str:
     return str(asyncio.run(count_own_results()))
 
 
+def follow(task: Task, action: Any) -> str:
+    run = App(client, f"{options['group']}-idle").job("obey")(obey).run(action["text"])
+    note("tick", task)
+    try:
+        if action.get("count") == 2:
+            run.cancel()
+            return "true"
+        if action.get("count") == 1:
+            return run.status().instance_id
+        return asyncio.run(run.aresult()) if kind == "app" else run.result()
+    except LtsError as error:
+        return error.reason
+
+
 actions: dict[str, Callable[[Task, Any], object]] = {
     "return": lambda task, action: action.get("text"),
     "throw": lambda task, action: throw(ValueError(action["text"] * action["count"])),
@@ -143,6 +157,7 @@ actions: dict[str, Callable[[Task, Any], object]] = {
     "batches": batches,
     "keyed": keyed,
     "waits": waits,
+    "follow": follow,
 }
 
 

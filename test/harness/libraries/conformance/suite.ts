@@ -60,6 +60,9 @@
  *              TASK_ID-NUMBER, from 0, and return their NUMBER. It begins to wait for all at once, and goes on as `hold`, but
  *              before each tick submits a job of type `echo` to GROUP-idle, and appends the microseconds of that call as a
  *              line to EFFECTS.submits. Once released, it returns the number of runs whose result is their own NUMBER
+ *     follow   [waits] notes one `tick`, and makes a handle for the run of GROUP-idle whose id is `text`. With `count` 1 it reads the
+ *              run's status and returns the id in it, and with 2 it cancels the run and returns "true"; otherwise it waits for the
+ *              run and returns its result. It returns the reason of an error of the library
  *     period   [periods] returns "FROM UNTIL DATE" of its data period, the first two in milliseconds
  *
  * After each case, `Stage.judge` checks four rules: green only after the work, no two attempts at once, a finished result
@@ -70,6 +73,7 @@ import { sized } from '../../../kit/sized.ts';
 import type { Case, Library } from './case.ts';
 import { durableCases } from './durable-cases.ts';
 import { faultCases } from './fault-cases.ts';
+import { followCases } from './follow-cases.ts';
 import { nameCases } from './name-cases.ts';
 import { runnerCases } from './runner-cases.ts';
 import { olderRelease, Server } from './server.ts';
@@ -82,7 +86,7 @@ function applies({ needs = [], isLong, setup }: Case, { abilities, transport }: 
   return needs.every((ability) => abilities.includes(ability));
 }
 
-const allCases = [...transportCases, ...faultCases, ...runnerCases, ...nameCases, ...durableCases];
+const allCases = [...transportCases, ...faultCases, ...runnerCases, ...nameCases, ...followCases, ...durableCases];
 
 /** Declares a test for each case that the library has the abilities for. */
 export function describeConformance(library: Library, table: readonly Case[] = allCases): void {

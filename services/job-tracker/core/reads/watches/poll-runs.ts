@@ -20,7 +20,7 @@ import { ignoredDuplicate, requireNoOtherOwner } from '../find-instance.ts';
 import { rerunsOf, type RunEnds, toEndedInstance } from '../run-ends.ts';
 
 export interface PollRunsDeps {
-  store: WithStatus<'findStates' | 'findInstances' | 'isIgnored'>;
+  store: WithStatus<'findStates' | 'findInstances' | 'findIgnored'>;
   runEnds: Pick<RunEnds, 'listen'>;
   ownership: Ownership;
   groups: OwnedGroups;
@@ -101,7 +101,7 @@ async function readRuns(
 
 async function whyMissing({ status }: PollRunsDeps['store'], id: string): Promise<LtsError> {
   if (!isId(id)) return new LtsError('INVALID_ARGUMENT', 'instance_id is invalid; use the UUIDv7 that submit gave');
-  if (await status.isIgnored(id)) return ignoredDuplicate(id);
+  if (await status.findIgnored(id)) return ignoredDuplicate(id);
   return new LtsError(
     'INSTANCE_NOT_FOUND',
     `there is no instance ${id} in the groups that the call names and may read; it may have ended too long ago to be kept`,

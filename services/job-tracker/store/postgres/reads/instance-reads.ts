@@ -1,4 +1,5 @@
 import type {
+  IgnoredSubmit,
   AttemptRow,
   IdPage,
   IdRange,
@@ -254,9 +255,9 @@ export class InstanceReads {
     return rows.map((row) => (row.id === null ? undefined : instanceRow(row)));
   }
 
-  async isIgnored(id: string): Promise<boolean> {
-    const select = `SELECT 1 FROM lts.instance WHERE id = $1 AND answer = ${sqlCodes.ANSWER_DUPLICATE}`;
-    return (await this.#read(select, [id])).rows.length > 0;
+  async findIgnored(id: string): Promise<IgnoredSubmit | undefined> {
+    const select = `SELECT type, related_id AS "existingId" FROM lts.instance WHERE id = $1 AND answer = ${sqlCodes.ANSWER_DUPLICATE}`;
+    return (await this.#read<IgnoredSubmit>(select, [id])).rows[0];
   }
 
   async findStates(ids: readonly string[]): Promise<KnownState[]> {

@@ -1,6 +1,7 @@
 import type { Database, Statement } from 'better-sqlite3';
 import { idFromBytes, idToBytes } from '../../../../../shared/ids.ts';
 import type {
+  IgnoredSubmit,
   AttemptRow,
   IdPage,
   IdRange,
@@ -135,7 +136,7 @@ export class InstanceReads {
   readonly #partCount: Statement<[object], PartCount>;
   readonly #outlines: Statement<[object], OutlineColumns & { id: Buffer; bytes: number }>;
   readonly #states: Statement<[string], Pick<InstanceData, keyof KnownState>>;
-  readonly #ignored: Statement<[string]>;
+  readonly #ignored: Statement<[string], { type: string; related: Buffer }>;
   readonly #jobs: Statement<[string], Buffer>;
   readonly #rangeEnd: Statement<[Buffer, Buffer, number], Buffer>;
   readonly #search: RunSearch;
@@ -171,7 +172,9 @@ export class InstanceReads {
     this.#outlines = db.prepare(outlinesSelect);
     this.#partCount = db.prepare(partCountSelect);
     this.#states = db.prepare(statesSelect);
-    this.#ignored = db.prepare(`SELECT 1 FROM instance WHERE id = unhex(?, '-') AND answer = ${answers.duplicate}`);
+    this.#ignored = db.prepare(
+      `SELECT type, related_id AS related FROM instance WHERE id = unhex(?, '-') AND answer = ${answers.duplicate}`,
+    );
     this.#jobs = db.prepare<[string], Buffer>(jobsSelect).pluck();
     this.#rangeEnd = db
       .prepare<[Buffer, Buffer, number], Buffer>(
@@ -292,8 +295,9 @@ export class InstanceReads {
     return rows;
   }
 
-  isIgnored(id: string): boolean {
-    return this.#ignored.get(id) !== undefined;
+  findIgnored(id: string): IgnoredSubmit | undefined {
+    const row = this.#ignored.get(id);
+    return row && { type: row.type, existingId: idFromBytes(row.related) };
   }
 
   findStates(ids: readonly string[]): KnownState[] {

@@ -257,20 +257,19 @@ public final class Client implements AutoCloseable {
 
   /** Reads a run without its payload. One that this client has put into lts_submit or a FailStore gets the timeout to arrive. */
   Instance find(String id) {
-    var request = nameOf(id).setWithoutPayload(true).setWithParts(true).build();
-    var newRunWait = new NewRunWait(id, clock);
+    var request = nameOf(id).setFollowSubmit(true).setWithoutPayload(true).setWithParts(true).build();
     for (long until = Time.now() + timeoutMs; ; pause(100)) {
       try {
         return call(AdminServiceGrpc.getGetInstanceMethod(), request).getInstance();
       } catch (LtsException error) {
-        if (!mayArrive(id, error, newRunWait) || Time.now() >= until) throw error.about(id);
+        if (!mayArrive(id, error) || Time.now() >= until) throw error.about(id);
       }
     }
   }
 
   /** A job in the FailStore of a gateway, or in lts_submit, cannot be found before it is sent on. */
-  private boolean mayArrive(String id, LtsException error, NewRunWait newRunWait) {
-    return error.reason().equals("INSTANCE_NOT_FOUND") && (gateways.storedJobs.containsKey(id) || newRunWait.lasts());
+  private boolean mayArrive(String id, LtsException error) {
+    return error.reason().equals("INSTANCE_NOT_FOUND") && gateways.storedJobs.containsKey(id);
   }
 
   Job build(NewJob given) {
@@ -296,7 +295,6 @@ public final class Client implements AutoCloseable {
     // Only a poll resolves a provisional id, and refuses a run of another namespace before its end.
     var needsPoll = gateways.storedJobs.containsKey(id) || !namespace.name().isEmpty();
     var name = needsPoll ? null : AwaitedRun.newBuilder().setInstanceId(id).build();
-    var newRunWait = new NewRunWait(id, clock);
     LtsException last = null;
     do {
       try {
@@ -310,7 +308,7 @@ public final class Client implements AutoCloseable {
       } catch (InterruptedException error) {
         throw interrupted(error).about(id);
       } catch (LtsException error) {
-        var mayCome = error.isTransient() || mayArrive(id, error, newRunWait);
+        var mayCome = error.isTransient() || mayArrive(id, error);
         if (!mayCome || Thread.currentThread().isInterrupted()) throw error.about(id);
         last = error;
       }
@@ -322,7 +320,7 @@ public final class Client implements AutoCloseable {
 
   private Instance poll(Waits waits, String id, int waitMs, long until) {
     var client = new Client(waits.gateways, workers, codec, namespace, hooks, until(until).timeoutMs, clock);
-    var request = nameOf(id).setWithoutPayload(true).setWait((int) Math.min(waitMs, client.timeoutMs / 3));
+    var request = nameOf(id).setFollowSubmit(true).setWithoutPayload(true).setWait((int) Math.min(waitMs, client.timeoutMs / 3));
     return client.call(AdminServiceGrpc.getGetInstanceMethod(), request.build()).getInstance();
   }
 

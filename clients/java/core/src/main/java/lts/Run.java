@@ -47,8 +47,8 @@ public final class Run {
 
   /** Cancels the run with its parts, and interrupts its runner. Returns false if it had already ended. */
   public boolean cancel() {
-    var run = client.find(id);
-    return client.cancel(run.getJob().getNodeGroup(), run.getInstanceId()).getOutcome() != CancelOutcome.CANCEL_OUTCOME_ALREADY_ENDED;
+    // The id of a duplicate cancels nothing, because the run that absorbed it is another submitter's.
+    return client.cancel(client.find(id).getJob().getNodeGroup(), id).getOutcome() != CancelOutcome.CANCEL_OUTCOME_ALREADY_ENDED;
   }
 
   /** Sends a signal without a value. */
