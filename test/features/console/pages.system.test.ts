@@ -55,6 +55,14 @@ describe('the console', () => {
     expect(loaded).toBeLessThan(maxFirstLoadBytes);
   });
 
+  it('shows the run that absorbed a duplicate at the address of that duplicate', async () => {
+    const job = { task_id: 'clicked-twice', node_group: 'shop', delay: '1h' };
+    const first = await cluster.client.submit(job);
+    onTestFinished(async () => void (await cluster.client.cancel(first)));
+    await tab.page.goto(`${cluster.url}runs/${(await cluster.client.submit(job)).instance_id}`);
+    await shows('clicked-twice', first.instance_id);
+  });
+
   it.each([
     ['runs', /^runs-/],
     ['failures', /^failures-/],

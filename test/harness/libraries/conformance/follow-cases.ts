@@ -26,7 +26,7 @@ export const followCases: readonly Case[] = [
       expect(await stage.run('cancel', { do: 'follow', text: duplicate, count: 2 })).toBe(
         'SUCCEEDED: INSTANCE_NOT_FOUND',
       );
-      await stage.begin('wait', { do: 'follow', text: duplicate });
+      await stage.begin('wait', { do: 'follow', text: duplicate, count: 0 });
       expect(await stage.finishWaits('wait')).toBe('SUCCEEDED: first');
 
       // As the relay of an outbox does, the test submits the job after the call has begun.
@@ -38,7 +38,7 @@ export const followCases: readonly Case[] = [
       await client.submit({ ...idleJob(stage, 'cancelled', 'late'), instance_id: cancelled });
       expect(await stage.ended('early-cancel')).toBe('SUCCEEDED: true');
       expect((await client.get(cancelled)).state).toBe('INSTANCE_STATE_CANCELLED');
-      await stage.begin('early-wait', { do: 'follow', text: awaited });
+      await stage.begin('early-wait', { do: 'follow', text: awaited, count: 0 });
       await client.submit({ ...idleJob(stage, 'awaited', 'late'), instance_id: awaited });
       expect(await stage.finishWaits('early-wait')).toBe('SUCCEEDED: late');
 
