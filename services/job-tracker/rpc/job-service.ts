@@ -13,7 +13,7 @@ import type { RequestIds } from '../core/admit/request-ids.ts';
 import type { AuditTrail } from '../access/audit/audit-trail.ts';
 import type { FailureHandlers } from '../features/failure-handlers/failure-handlers.ts';
 import type { Admission } from '../core/admit/admission.ts';
-import { cancelMany, type CancelManyDeps } from '../core/complete/cancel-many.ts';
+import { cancelMany, type CancelManyDeps } from '../operations/status/cancel-many.ts';
 import { type ChangeDeps, changeWorkflow, requireNoRelease } from '../features/reruns/change-workflow.ts';
 import { rerunMany, type RerunDeps } from '../features/reruns/rerun-many.ts';
 import { type BackoffDeps, runBackoffsNow } from '../operations/status/run-backoffs-now.ts';

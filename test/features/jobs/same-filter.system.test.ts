@@ -31,7 +31,7 @@ const runners: Record<string, Runner> = {
   slow: () => systemClock.sleep(1_100).then(() => Promise.reject(new DoNotRetry('late'))),
   flaky: () => Promise.reject(new Error('again')),
   hold: ({ signal }) => systemClock.sleep(600_000, signal),
-  split: async ({ runParts }) => void (await runParts('all', [{ name: 'part', type: 'unserved' }])),
+  split: ({ runParts }) => runParts('all', [{ name: 'part', type: 'unserved' }]).then(() => 'done'),
 };
 const tasksOf = (runs: readonly (Instance | null)[]): string[] => runs.map((run) => run?.job?.task_id ?? '').toSorted();
 const flagsOf = (filter: object): string[] =>
