@@ -48,9 +48,9 @@ export const usage = `npm run bench -- --scenario NAME [options]
                     without it as well (the scenarios with --peers but timers; also pollers, subtasks and workflows)
   --store-delay MS  the same between our trackers and PostgreSQL
   --release FOLDER  the same work on a built checkout of another release as well
-  --part NAME       only one part of groups: slots or keys (default both)
-  --keyed-jobs N    jobs per round and case in the part keys (default 50000; groups only)
-  --beside N        jobs of the blocked key, and number of other keys, in the part keys (default 1000000; groups only)
+  --part NAME       only one part of groups: slots, keys or types (default all)
+  --keyed-jobs N    jobs per round and case in the parts keys and types (default 50000; groups only)
+  --beside N        jobs of the blocked key or type, and number of other keys (default 1000000; groups only)
   --schedules N     schedules (default 1000000; timers only)
   --minutes N       how long fires, the full load or open pages are watched, such as 10 or 0.5 (default 1; timers, retention, console, rules and sleepers)
   --payload N       bytes of payload per job (default 100; application 2048)
@@ -108,7 +108,7 @@ export type StoreName = (typeof storeNames)[number];
 const registryNames = ['zookeeper', 'postgres'] as const;
 export type RegistryName = (typeof registryNames)[number];
 
-const groupsParts = ['slots', 'keys'] as const;
+const groupsParts = ['slots', 'keys', 'types'] as const;
 
 export interface Options {
   scenario: ScenarioName;

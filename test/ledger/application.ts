@@ -59,6 +59,8 @@ export interface Application {
   /** Actions of operators, in both runs. */
   actions: Planned<Action>[];
   messages?: PlannedMessage[];
+  /** Whether its workers declare the limits of `type-limits.ts`. */
+  hasTypeLimits?: boolean;
 }
 
 /** Makes the application of a seed. Even seeds have operators. */
@@ -86,6 +88,8 @@ export function applicationOf(seed: number): Application {
   return {
     jobs,
     events,
+    // Limits change the timing, on which the actions of operators depend.
+    hasTypeLimits: seed % 4 === 3,
     messages: messagesOf(
       seed,
       events.some(({ kind }) => kind === 'retention'),

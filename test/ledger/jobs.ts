@@ -15,10 +15,12 @@ import {
   type Runners,
   withHooks,
 } from '../../services/task-tracker/index.ts';
+import { jobType } from '../../services/task-tracker/job-type.ts';
 import type { Job } from '../../shared/grpc/generated/lts/v1/Job.ts';
 import type { Step } from '../../shared/grpc/generated/lts/v1/Step.ts';
 import { addsParts, groupOfKeyedParts, keyOf, type Line, partKeyOf, type RootJob, type Work } from './application.ts';
 import type { Ledger } from './ledger.ts';
+import { type CountedBy, typeLimits } from './type-limits.ts';
 import { type Host, minuteMs } from '../harness/played/stage.ts';
 
 /** Indexes of the shards, items and parts of a work. */
@@ -56,18 +58,16 @@ function keylessJobOf(work: Work): Job {
       name: 'undo',
       on_any_failure: true,
       undoes: true,
-      job: { type: 'undo', payload: Buffer.from(name), max_lost: 100 },
+      job: { type: 'undo', payload: Buffer.from(name) },
     };
     const all = steps.flatMap((step) => stepsOf(step, work));
     return all.length === 0 ? { type: 'list' } : { workflow: { steps: work.undoes ? [...all, undo] : all } };
   }
   return {
-    ...{
-      type: work.progress === 'steps' ? 'steps' : 'lines',
-      ext_params: { work: JSON.stringify(work) },
-      max_lost: 100,
-    },
-    ...(work.lines?.includes('flaky') && { max_retry_times: 4, retry_policy: { delay: minuteMs } }),
+    type: work.progress === 'steps' ? 'steps' : 'lines',
+    ext_params: { work: JSON.stringify(work) },
+    // All other rules come from the type.
+    ...(!work.lines?.includes('flaky') && { max_retry_times: 0 }),
     ...(kind === 'shards' && { sharding: { count: indexes.length, ...allocations[work.onAbort ?? 'return'] } }),
   };
 }
@@ -94,31 +94,60 @@ function stepsOf(step: Work, workflow: Work): Step[] {
   ];
 }
 
-export function runnersOf(ledger: Ledger, host: Host, digest: Runner): Runners {
+/** The process in which runners work. */
+export interface Site extends Host {
+  hasTypeLimits: boolean;
+  now: () => number;
+}
+
+export function runnersOf(ledger: Ledger, site: Site, digest: Runner): Runners {
   const noteSignal: AroundHook = ({ signals, rootTaskId }, next) => {
     if (signals['note'] !== undefined) ledger.write('seen', rootTaskId);
     return next();
   };
+  // The payloads are plain texts, so only the declaration of the typed runner is used.
+  const declared = (type: string, run: Runner, rules = {}): Runner => {
+    const limits = site.hasTypeLimits ? typeLimits[type] : undefined;
+    return Object.assign(
+      run,
+      jobType({ type, node_group: 'a', max_lost: 100, limits, ...rules }).runner(run as never)[type],
+    );
+  };
+  const retried = { max_retry_times: 4, retry_policy: { delay: minuteMs } };
   const runners: Runners = {
-    lines: { run: (context) => runLines(context, ledger, host), allocate },
-    steps: { run: durable((context) => runSteps(context, ledger, host)), allocate },
+    lines: { run: declared('lines', (context) => runLines(context, ledger, site), retried), allocate },
+    steps: {
+      run: declared(
+        'steps',
+        durable((context) => runSteps(context, ledger, site)),
+        retried,
+      ),
+      allocate,
+    },
     digest,
     list: () => indexes,
-    undo: ({ job }) => ledger.write('undone', job.text()),
+    undo: declared('undo', ({ job }) => ledger.write('undone', job.text())),
     alarm: ({ job }) => ledger.write('alarm', job.taskId.replace('failure:', '')),
-    part: ({ job }) => {
+    part: declared('part', (context) => {
+      const { job } = context;
       if (job.extParams['line'] === 'brokenParts' && job.text().endsWith('1') && !ledger.isRepaired)
         throw new DoNotRetry('broken');
-      return ledger.perform(job.text(), host);
-    },
+      return ledger.perform(job.text(), site, { ...countedByType(context, site), batch: job.extParams['batch'] });
+    }),
   };
   return withHooks(runners, { around: [noteSignal] });
+}
+
+/** @param before the earlier lines of the runner. One that has waited for parts no longer counts. */
+function countedByType({ job }: Pick<RunnerContext, 'job'>, site: Site, before: readonly Line[] = []): CountedBy {
+  const counts = site.hasTypeLimits && !before.some(addsParts);
+  return counts ? { type: { group: job.nodeGroup, name: job.type, at: site.now() } } : {};
 }
 
 /** The lines that are done. */
 type Progress = Record<number, true>;
 
-async function runLines(context: RunnerContext, ledger: Ledger, host: Host): Promise<unknown> {
+async function runLines(context: RunnerContext, ledger: Ledger, site: Site): Promise<unknown> {
   const { job, signals, instanceId } = context;
   const { name, kind, lines = [], progress, onAbort } = JSON.parse(job.extParams['work'] ?? '') as Work;
   const place = `${name}/${kind === 'items' ? job.text() : (context.shard?.index ?? 0)}`;
@@ -131,7 +160,7 @@ async function runLines(context: RunnerContext, ledger: Ledger, host: Host): Pro
     if (onAbort === 'throw') context.signal.throwIfAborted();
     if (line === 'signal' && signals[name] === undefined) return Outcome.sleep();
     if (line === 'broken' && !ledger.isRepaired) throw new DoNotRetry('broken');
-    if (line === 'effect') await ledger.perform(`${place}/${i}`, host);
+    if (line === 'effect') await ledger.perform(`${place}/${i}`, site, countedByType(context, site, lines.slice(0, i)));
     if (addsParts(line)) await giveParts(context, i, partsOf(place, i, line));
     done[i] = true;
     if (progress === 'database') ledger.database.set(instanceId, done);
@@ -145,7 +174,7 @@ async function runLines(context: RunnerContext, ledger: Ledger, host: Host): Pro
 }
 
 /** Plays each line as a durable step. */
-async function runSteps(context: DurableContext, ledger: Ledger, host: Host): Promise<void> {
+async function runSteps(context: DurableContext, ledger: Ledger, site: Site): Promise<void> {
   const { job, step, sleep, waitFor, instanceId } = context;
   const { name, kind, lines = [] } = JSON.parse(job.extParams['work'] ?? '') as Work;
   const place = `${name}/${kind === 'items' ? job.text() : context.shard.index}`;
@@ -161,7 +190,8 @@ async function runSteps(context: DurableContext, ledger: Ledger, host: Host): Pr
           if (line === 'broken' && !ledger.isRepaired) throw new DoNotRetry('broken');
           if (isFirst && line === 'flaky') throw new Error('flaky');
           if (isFirst && line === 'postpone') throw new Postpone(minuteMs);
-          if (line === 'effect') await ledger.perform(`${place}/${i}`, host);
+          if (line === 'effect')
+            await ledger.perform(`${place}/${i}`, site, countedByType(context, site, lines.slice(0, i)));
           if (addsParts(line)) await giveParts(context, i, partsOf(place, i, line));
         },
         { delay: minuteMs },
@@ -180,10 +210,12 @@ async function giveParts(context: DurableContext | RunnerContext, i: number, par
     return;
   }
   const jobs = parts.map((part, n): JobPart => ({
-    ...{ ...part, as_job: true },
+    ...part,
+    as_job: true,
+    ...(onAbort === 'throw' && { ext_params: { ...part.ext_params, batch: String(part.payload).slice(0, -2) } }),
     ...(key ? { limit_key: key, node_group: groupOfKeyedParts(i) } : { node_group: n === 0 ? 'a' : 'b' }),
   }));
-  const { failed } = await (!key && onAbort === 'throw'
+  const { failed } = await (onAbort === 'throw'
     ? context.runParts(`line ${i}`, jobs, { max_parallel: 1 })
     : context.runParts(`line ${i}`, key ? jobs : parts));
   if (failed > 0) throw new DoNotRetry('broken parts');
@@ -195,7 +227,6 @@ function partsOf(place: string, i: number, line: Line): NamedPart[] {
     type: 'part',
     payload: `${place}/${i}/${n}`,
     ext_params: { line },
-    max_lost: 100,
   }));
 }
 

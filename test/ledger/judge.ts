@@ -4,6 +4,7 @@ import { messageViolations } from './digests.ts';
 import { dependenciesOf, effectsOf } from './jobs.ts';
 import { keyViolations } from './key-limits.ts';
 import type { Entry } from './ledger.ts';
+import { limitViolations } from './type-limits.ts';
 
 const subjectsOf = (entries: readonly Entry[], wanted: Entry['kind']): string[] =>
   entries.flatMap(({ kind, subject }) => (kind === wanted ? subject : []));
@@ -37,6 +38,7 @@ export function* violations(application: Application, entries: readonly Entry[])
     yield* unapproved(root, entries);
   }
   yield* keyViolations(application, entries);
+  yield* limitViolations(entries);
   yield* messageViolations(application.messages ?? [], entries);
   for (const task of subjectsOf(entries, 'live')) yield `never ends: ${task}`;
   for (const task of subjectsOf(entries, 'noted'))

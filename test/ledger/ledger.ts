@@ -1,4 +1,5 @@
 import { type Host, minuteMs } from '../harness/played/stage.ts';
+import type { CountedBy } from './type-limits.ts';
 
 /**
  * | kind | subject |
@@ -27,6 +28,8 @@ export interface Entry {
     | 'alarm';
   subject: string;
   detail: string;
+  /** For `began`. */
+  countedBy?: CountedBy;
 }
 
 /** The world outside the scheduler: what runners and people have done, in its order. */
@@ -41,8 +44,8 @@ export class Ledger {
   }
 
   /** Works for a minute, and then has an effect. A kill in between leaves none. */
-  async perform(effect: string, host: Host): Promise<void> {
-    this.write('began', effect);
+  async perform(effect: string, host: Host, countedBy?: CountedBy): Promise<void> {
+    this.entries.push({ kind: 'began', subject: effect, detail: '', ...(countedBy && { countedBy }) });
     const isAlive = await host.spend(minuteMs);
     this.write(isAlive ? 'done' : 'killed', effect);
     if (!isAlive) throw new Error('killed');

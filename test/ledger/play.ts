@@ -85,7 +85,10 @@ class Play {
     const pause = (paused: boolean): Promise<unknown> =>
       worker === 0
         ? stage.client.limits.setKey({ node_group: 'a', limit_key: 'ordered', paused })
-        : stage.client.limits.setGroup({ node_group: workerGroups[worker] ?? 'a', paused });
+        : stage.client.limits.setGroup({
+            node_group: workerGroups[worker] ?? 'a',
+            ...(worker === 1 ? { types: { lines: { paused } } } : { paused }),
+          });
     if (kind === 'stop' || kind === 'abort' || kind === 'kill') await this.#end(kind, affected);
     else if (kind === 'restart') await stage.restartTracker();
     else if (kind === 'resend' || kind === 'apply') await this.#do(this.#people[kind]());
@@ -108,12 +111,17 @@ class Play {
   }
 
   async #startWorkers(): Promise<void> {
+    const { hasTypeLimits = false } = this.#application;
     for (const [index, group] of workerGroups.entries())
       if (!this.#workers.has(index))
         this.#workers.set(
           index,
           await this.#stage.startWorker(group, (host) => ({
-            runners: runnersOf(this.#ledger, host, this.#digests.runner(host)),
+            runners: runnersOf(
+              this.#ledger,
+              { ...host, hasTypeLimits, now: () => this.#stage.clock.now() },
+              this.#digests.runner(host),
+            ),
             stopWaitMs,
           })),
         );

@@ -15,7 +15,7 @@ const probes = 10;
 const probeSlots = 50;
 const timeoutMs = 120_000;
 
-/** The keyed jobs that wait beside the measured ones. */
+/** The jobs that wait beside the measured ones. */
 export class ParkedKeys {
   readonly #tracker: string;
   readonly #client: JobClient;
@@ -31,6 +31,12 @@ export class ParkedKeys {
   async parkInOneKey(jobs: number, payload: string): Promise<void> {
     await this.#client.limits.setKey({ node_group: group, limit_key: largeKey, paused: true });
     await this.#submit(jobs, () => ({ limit_key: largeKey, payload }));
+  }
+
+  /** Submits jobs of one paused type. */
+  async parkInOneType(jobs: number, payload: string): Promise<void> {
+    await this.#client.limits.setGroup({ node_group: group, types: { slow: { paused: true } } });
+    await this.#submit(jobs, () => ({ type: 'slow', payload }));
   }
 
   /**
@@ -65,7 +71,7 @@ export class ParkedKeys {
 
   /** Counts the waiting jobs. */
   waiting(): Promise<number> {
-    return this.#queues.count('waiting');
+    return this.#queues.count('waiting', 'ready');
   }
 
   /**

@@ -9,6 +9,7 @@ import type { LtsSettings } from '../ours/settings.ts';
 import { type Report, roundMs, table } from '../report.ts';
 import { keys } from './keys.ts';
 import { decimals, ratio, whole } from './numbers.ts';
+import { pausedType } from './paused-type.ts';
 
 /** Number of slots over all groups, the same with many groups and with one. */
 const slots = 2_000;
@@ -22,11 +23,11 @@ interface Measured {
   slotWaitMs: { p50: number; p99: number };
 }
 
-/** Measures free slots with many groups, then limit keys, or one of both. */
+/** Measures free slots with many groups, then limit keys and a paused type, or one of these. */
 export async function groups(options: Options): Promise<Report> {
   const reports: Report[] = [];
-  if (options.part !== 'keys') reports.push(await freeSlots(options));
-  if (options.part !== 'slots') reports.push(await keys(options));
+  for (const [part, measurePart] of Object.entries({ slots: freeSlots, keys, types: pausedType }))
+    if ((options.part ?? part) === part) reports.push(await measurePart(options));
   return {
     text: reports.map(({ text }) => text).join('\n\n'),
     json: reports.reduce((all, { json }) => ({ ...all, ...json }), { scenario: 'groups', store: options.store }),

@@ -14,7 +14,7 @@ const keyMaxRunning = 4;
 const warmUpShare = 0.2;
 
 /** One kind of load. */
-interface Load {
+export interface Load {
   /** Its name in the JSON. */
   name: string;
   title: string;
@@ -64,14 +64,27 @@ function loadsOf({ beside, payload }: Options): Load[] {
 
 /**
  * Measures the rate of keyed jobs against that of plain ones, their cost beside very many waiting jobs and keys, and the
- * turn of a small tenant. All stores are filled first, and the loads then alternate round by round.
+ * turn of a small tenant.
  */
-export async function keys(options: Options): Promise<Report> {
+export function keys(options: Options): Promise<Report> {
+  return measureLoads(options, loadsOf(options), async (stages) => {
+    const blocked = stages.find(({ load }) => load.name === 'beside_blocked_key');
+    const starts = (await blocked?.parked.startsBeforeSmallTenant()) ?? Number.NaN;
+    return report(options, stages.map(figuresOf), starts);
+  });
+}
+
+/** Fills the stores of all loads first, and then lets them alternate round by round. */
+export async function measureLoads(
+  options: Options,
+  loads: readonly Load[],
+  reportOf: (stages: Stage[]) => Report | Promise<Report>,
+): Promise<Report> {
   const stages: Stage[] = [];
   // Each child process has an exit listener, and those of all loads live at once.
   process.setMaxListeners(0);
   try {
-    for (const load of loadsOf(options)) {
+    for (const load of loads) {
       const stage = await startStage(options, load);
       stages.push(stage);
       if (load.park !== undefined) process.stderr.write(`filling the store for ${load.name}\n`);
@@ -79,9 +92,7 @@ export async function keys(options: Options): Promise<Report> {
     }
     for (let round = 1; round <= options.rounds; round++)
       for (const stage of stages) await measureRound(options, stage, round);
-    const blocked = stages.find(({ load }) => load.name === 'beside_blocked_key');
-    const starts = (await blocked?.parked.startsBeforeSmallTenant()) ?? Number.NaN;
-    return report(options, stages.map(figuresOf), starts);
+    return await reportOf(stages);
   } finally {
     for (const { maxRssMb } of stages) maxRssMb();
     for (const { parked, contender } of stages) {
@@ -119,7 +130,7 @@ async function measureRound(options: Options, stage: Stage, round: number): Prom
     throw new Error(`${load.name}: ${waiting} jobs wait after the round, not ${beside}`);
 }
 
-function figuresOf({ load, rounds, maxRssMb }: Stage): Figures {
+export function figuresOf({ load, rounds, maxRssMb }: Stage): Figures {
   return {
     load,
     jobsPerSecond: median(rounds.map((each) => each.jobsPerSecond)),
