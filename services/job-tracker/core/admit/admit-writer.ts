@@ -39,7 +39,7 @@ export class AdmitWriter {
     this.held = new HeldAdmits({
       reserve: (group, admit) =>
         this.isOpen(group) ? dispatcher.reserve(group, admit, admit.job.length, 0) : undefined,
-      mayGetSlot: (group) => dispatcher.servesInOrder(group),
+      placeInLine: (group, type) => dispatcher.placeInLine(group, type),
       clock,
       minStartRate,
     });

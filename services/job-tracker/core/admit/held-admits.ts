@@ -29,8 +29,8 @@ interface Held {
 export interface HeldAdmitDeps {
   /** Reserves a slot for the first held admit of a group. */
   reserve(group: GroupQueue, admit: Admit): Reservation | undefined;
-  /** Whether a slot that becomes free can go to a held admit of the group. */
-  mayGetSlot(group: GroupQueue): boolean;
+  /** Returns the number of ready jobs that get a slot before a held admit of this type. Undefined if it may get none. */
+  placeInLine(group: GroupQueue, type: string): number | undefined;
   clock: Pick<Clock, 'monotonic' | 'after'>;
   /** Starts a second from which a group holds admits. */
   minStartRate?: number | undefined;
@@ -66,7 +66,7 @@ export class HeldAdmits {
     const isAlike = admit.priority === (queue?.admits[0]?.admit ?? admit).priority;
     // An admit that its key will hold needs no slot, and waits only to stay behind the others.
     const followsAtOnce = (bundle?.lastOrder ?? -1) >= 0 || (queue === undefined && group.queuedKeys.has(limitKey));
-    if (!isPlain || !isAlike || followsAtOnce || this.#bytes > maxHeldBytes || !this.#getsSlotSoon(group)) {
+    if (!isPlain || !isAlike || followsAtOnce || this.#bytes > maxHeldBytes || !this.#getsSlotSoon(group, admit)) {
       this.#release(group, Infinity);
       return false;
     }
@@ -95,7 +95,7 @@ export class HeldAdmits {
   }
 
   /** Whether the jobs ahead would all start within the wait, at the rate of the last tenth of a second. */
-  #getsSlotSoon(group: GroupQueue): boolean {
+  #getsSlotSoon(group: GroupQueue, { type }: Admit): boolean {
     const [at, { started }] = [this.#deps.clock.monotonic(), group];
     let rate = this.#rates.get(group);
     if (rate === undefined || at - rate.at >= maxWaitMs) {
@@ -103,7 +103,7 @@ export class HeldAdmits {
       this.#rates.set(group, (rate = { at, started, perSecond }));
     }
     const isQuick = rate.perSecond >= (this.#deps.minStartRate ?? defaultMinStartRate);
-    return isQuick && group.readyCount <= (rate.perSecond * maxWaitMs) / 1_000 && this.#deps.mayGetSlot(group);
+    return isQuick && (this.#deps.placeInLine(group, type) ?? Infinity) <= (rate.perSecond * maxWaitMs) / 1_000;
   }
 
   /** Stores the first admits: those that get a slot or need none, those whose wait ends by `expiredAt`, and the rest of their bundles. */

@@ -252,22 +252,25 @@ export class Dispatcher {
     const workers = this.workersOf(group);
     // A new job may start before the jobs ahead only if any worker can run any of them, no limit applies, and a free slot
     // remains for each.
-    const jobsAhead = group.readyCount - group.ready.parked.size + group.admitting + held;
+    const jobsAhead = readyAhead(group, workers) + group.admitting + held;
     const mayPass = !workers.selective && !group.gate.isLimited && ruleFor(job.policy) === undefined;
     if (jobsAhead > 0 && !(mayPass && workers.haveMoreFree(jobsAhead))) return undefined;
     return this.#reserveSlot(group, workers, job, bytes);
   }
 
   /**
-   * Whether each free slot of a group goes to its next job. If not, a job that cannot start may stand before those that
-   * can, and `reserve` refuses them while slots are free.
+   * Returns the number of ready jobs after which a new job of this type gets the next free slot. Undefined if a job that
+   * cannot start may stand before those that can, so that `reserve` refuses them while slots are free.
    */
-  servesInOrder(group: GroupQueue): boolean {
-    const { selective, differ } = this.workersOf(group);
-    if (differ || group.ready.aside.size > 0 || group.gate.isLimited || this.#groups.hasHalted(group.name))
-      return false;
-    if (group.readyCount === 0) return true;
-    return !selective && !some(group.ready.demands, (demand) => ruleFor(readDemand(demand).policy) !== undefined);
+  placeInLine(group: GroupQueue, type: string): number | undefined {
+    const workers = this.workersOf(group);
+    const isLimited = group.gate.isLimited || group.types.limited.has(type);
+    if (workers.differ || group.ready.aside.size > 0 || isLimited || this.#groups.hasHalted(group.name))
+      return undefined;
+    const ahead = readyAhead(group, workers);
+    if (ahead === 0) return 0;
+    const isPlaced = (demand: string): boolean => ruleFor(readDemand(demand).policy) !== undefined;
+    return workers.selective || some(group.ready.demands, isPlaced) ? undefined : ahead;
   }
 
   #reserveSlot(group: GroupQueue, workers: GroupWorkers, job: StartingRun, bytes: number): Reservation | undefined {
@@ -360,6 +363,12 @@ export class Dispatcher {
       if (current !== undefined) this.dispatch(current);
     });
   }
+}
+
+/** Counts the ready rows that a new job must not pass. It may pass them all if each waits for the limit of its type. */
+function readyAhead({ ready, readyCount, refilling }: GroupQueue, { isHeld }: GroupWorkers): number {
+  const areHeld = isHeld !== undefined && !refilling && ready.hasOnly((demand) => isHeld(readDemand(demand).type));
+  return areHeld ? 0 : readyCount - ready.parked.size;
 }
 
 /** Takes a part that has found a place in its batch, and can start now. */

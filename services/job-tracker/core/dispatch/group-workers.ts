@@ -51,7 +51,8 @@ export class GroupWorkers {
   /** Says whether a type is at its limit, and so has no free worker. Undefined if no type has a limit. */
   isHeld: ((type: string) => boolean) | undefined;
   #selective = false;
-  #differ = false;
+  /** Whether some workers run types that others do not. Then one may be free while the first jobs wait for others. */
+  differ = false;
 
   constructor(clock: Pick<Clock, 'monotonic'> = systemClock) {
     this.separation = new Separation(this.all, clock);
@@ -61,11 +62,6 @@ export class GroupWorkers {
   /** Whether the type of a job decides if a free worker can start it. */
   get selective(): boolean {
     return this.#selective || this.isHeld !== undefined;
-  }
-
-  /** Whether a worker may be free while the first jobs wait, for other workers or for the limits of their types. */
-  get differ(): boolean {
-    return this.#differ || this.isHeld !== undefined;
   }
 
   add(worker: Worker): void {
@@ -93,7 +89,7 @@ export class GroupWorkers {
     this.declared = joinDeclarations(this.#order);
     this.#selective = this.#order.some((worker) => !worker.runsEveryType);
     const types = this.#order[0]?.types ?? new Set<string>();
-    this.#differ = this.#order.some(
+    this.differ = this.#order.some(
       (worker) =>
         (this.#selective && worker.runsEveryType) ||
         worker.types.size !== types.size ||

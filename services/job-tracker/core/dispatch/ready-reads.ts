@@ -61,7 +61,7 @@ export class ReadyReads {
     const { name, ready, refilling } = group;
     if (refilling || ready.whole || ready.wanted > 0) return;
     const demands = wantedDemands(workers, ready);
-    if (demands.length === 0 && !workers.differ && !hasPlacement(ready.first())) return;
+    if (demands.length === 0 && !workers.differ && !workers.isHeld && !hasPlacement(ready.first())) return;
     const read = ready.further.next(demands);
     if (read?.kind === 'demands') this.#indexDemands(group, read);
     else if (read?.kind === 'seek') {

@@ -160,6 +160,15 @@ export class FurtherRows {
     return row;
   }
 
+  /** Whether it is known, without a read, that all rows have one of the accepted demands. */
+  hasOnly(accepts: (demand: string) => boolean): boolean {
+    if (this.#known.size > this.#sizes.demands || this.#segments.unread() !== undefined) return false;
+    return (
+      this.#rows.every((row) => accepts(demandOf(row))) &&
+      this.#known.values().every((demand) => accepts(demand) || this.#find(demand) === undefined)
+    );
+  }
+
   /** The held rows that are pinned, sorted. */
   get pinned(): ReadyRow[] {
     return this.#rows.filter((row) => this.#pinned.has(row));

@@ -128,6 +128,13 @@ export class ReadySet {
     }
   }
 
+  /** Whether it is known that all ready rows, except parked ones, have one of the accepted demands. */
+  hasOnly(accepts: (demand: string) => boolean): boolean {
+    return (
+      this.aside.size === 0 && this.#demands.keys().every(accepts) && (this.#complete || this.further.hasOnly(accepts))
+    );
+  }
+
   /** Returns the earliest due time in memory. Only the first row of each priority can have it. */
   oldestDueAt(): number | undefined {
     let oldest: number | undefined;
