@@ -58,9 +58,10 @@ describe('the console', () => {
   it('shows the run that absorbed a duplicate at the address of that duplicate', async () => {
     const job = { task_id: 'clicked-twice', node_group: 'shop', delay: '1h' };
     const first = await cluster.client.submit(job);
-    onTestFinished(async () => void (await cluster.client.cancel(first)));
     await tab.page.goto(`${cluster.url}runs/${(await cluster.client.submit(job)).instance_id}`);
-    await shows('clicked-twice', first.instance_id);
+    await shows('clicked-twice');
+    expect(await tab.page.locator('body').textContent()).toContain(first.instance_id);
+    await cluster.client.cancel(first);
   });
 
   it.each([
