@@ -30,8 +30,7 @@ type attemptParts struct {
 	onWait func(awaitedType string)
 	stop   context.CancelCauseFunc
 
-	lossWarning sync.Once
-	failures    journal.Failures
+	failures journal.Failures
 
 	mutex sync.Mutex
 	// lastPart is the id of the newest part, which a restored store loses first.
@@ -43,6 +42,7 @@ type attemptParts struct {
 }
 
 func (p *attemptParts) runBatch(ctx context.Context, batch string, parts []Part, maxParallel int) (EndedParts, error) {
+	givenLimit := unlessZero(int32(maxParallel))
 	// The proxy of each part in another group polls, so their number always has a limit.
 	if slices.ContainsFunc(parts, p.runsElsewhere) {
 		maxParallel = cmp.Or(maxParallel, maxParallelParts)
@@ -58,7 +58,7 @@ func (p *attemptParts) runBatch(ctx context.Context, batch string, parts []Part,
 			}
 			room = min(room, int(reply.Room))
 		}
-		if err := p.add(ctx, batch, rest[:room]); err != nil {
+		if err := p.add(ctx, batch, rest[:room], givenLimit); err != nil {
 			return EndedParts{}, err
 		}
 		rest = rest[room:]
@@ -79,13 +79,8 @@ func (p *attemptParts) runsElsewhere(part Part) bool {
 }
 
 // storedJob returns the job of a part. The JobTracker adds what the part inherits from its run.
-func (p *attemptParts) storedJob(batch string, part Part) *ltspb.Job {
+func (p *attemptParts) storedJob(batch string, part Part, maxParallel *int32) *ltspb.Job {
 	run, job := p.task.Job, proto.CloneOf(part.job)
-	if run.OnWorkerLoss == ltspb.OnWorkerLoss_ON_WORKER_LOSS_FAIL && job.OnWorkerLoss == 0 {
-		p.lossWarning.Do(func() {
-			p.warn("lts: on_worker_loss FAIL of a run does not apply to its parts; give each part FAIL or REQUEUE")
-		})
-	}
 	// In its run, a workflow with one step stands for a part of another group.
 	if p.runsElsewhere(part) {
 		job = &ltspb.Job{Type: workflowType, Workflow: &ltspb.Workflow{Steps: []*ltspb.Step{{Name: "lts.part", Job: job}}}}
@@ -93,15 +88,16 @@ func (p *attemptParts) storedJob(batch string, part Part) *ltspb.Job {
 	job.TaskId, job.NodeGroup, job.TraceParent, job.TraceState = part.name, run.NodeGroup, run.TraceParent, run.TraceState
 	job.Parent = &ltspb.Parent{
 		InstanceId: p.task.InstanceId, FencingToken: p.task.FencingToken, Step: true, WaitNumber: 1, Origin: "batch:" + batch,
+		MaxParallel: maxParallel,
 	}
 	return job
 }
 
 // add returns when all these parts are stored.
-func (p *attemptParts) add(ctx context.Context, batch string, parts []Part) error {
+func (p *attemptParts) add(ctx context.Context, batch string, parts []Part, maxParallel *int32) error {
 	jobs := make([]*ltspb.Job, len(parts))
 	for at, part := range parts {
-		jobs[at] = p.storedJob(batch, part)
+		jobs[at] = p.storedJob(batch, part, maxParallel)
 	}
 	for _, open := range inCalls(jobs, maxPartsPerCall, func(job *ltspb.Job) int { return proto.Size(job) }) {
 		for failures := 0; len(open) > 0; failures++ {

@@ -92,6 +92,7 @@ func (s *session) poll(ends int) *ltspb.TakeTasksRequest {
 	poll.MaxTasks = int32(min(free, 100))
 	if len(unwanted) > 0 {
 		poll.Types = slices.DeleteFunc(poll.Types, func(name string) bool { return unwanted[name] })
+		poll.TypeRules = slices.DeleteFunc(poll.TypeRules, func(rules *ltspb.TypeRules) bool { return unwanted[rules.Type] })
 		// Those types may soon be wanted again.
 		poll.Wait = new(pollWait.Milliseconds() / 10)
 	}

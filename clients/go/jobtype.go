@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"reflect"
-	"slices"
 
 	"light-task-scheduler/lts/ltspb"
 )
@@ -16,12 +15,15 @@ type JobType[T any] struct {
 	defaults    []Option
 	// isWhole is true if T reads every member that it writes.
 	isWhole bool
+	// limits is nil without Limit.
+	limits *ltspb.TypeLimits
 }
 
-// Define returns the job type of this name in a group of workers.
+// Define returns the job type of this name in a group of workers. The retries, timeout and at-most-once among its defaults
+// also apply to jobs that only name the type.
 func Define[T any](group, name string, defaults ...Option) JobType[T] {
 	typ := pointee(reflect.TypeFor[T]())
-	return JobType[T]{group, name, defaults, isTyped(typ) && readsAllItWrites(typ, map[reflect.Type]bool{})}
+	return JobType[T]{group, name, defaults, isTyped(typ) && readsAllItWrites(typ, map[reflect.Type]bool{}), nil}
 }
 
 // Submit returns once the job is durable. After a transient Error the job may run: only one with a RequestID is safe
@@ -68,6 +70,7 @@ func (t JobType[T]) Handle(w *Worker, handler func(context.Context, *Job[T]) err
 	if w.handlers[t.name] != nil {
 		panic(fmt.Sprintf("lts: type %q has a handler already", t.name))
 	}
+	w.typeRules = append(w.typeRules, t.rules())
 	removed := removedBy(t.defaults)
 	w.handlers[t.name] = func(ctx context.Context, attempt *Attempt) error {
 		payload, err := readPayload[T](attempt, removed)
@@ -90,17 +93,9 @@ func (t JobType[T]) job(payload T, options []Option) (job *ltspb.Job, err error)
 		job.ContentType, job.WholePayload = "application/json", t.isWhole
 		job.Payload, err = encodeWhole(&payload)
 	}
-	t.withOptions(job, options)
+	addOwnOptions(applyOptions(job, t.defaults), options)
 	if err == nil {
 		err = validate(&payload)
 	}
 	return job, err
-}
-
-// withOptions applies the defaults of the type, and then these options.
-func (t JobType[T]) withOptions(job *ltspb.Job, options []Option) *ltspb.Job {
-	for _, option := range slices.Concat(t.defaults, options) {
-		option(job)
-	}
-	return job
 }

@@ -34,6 +34,19 @@ type KeyLimits struct {
 	Paused  *bool
 }
 
+// TypeLimits are limits of one job type across all workers, for JobType.Limit and Client.SetTypeLimits.
+type TypeLimits struct {
+	MaxRunning      int
+	StartsPerSecond float64
+	Paused          *bool
+}
+
+func (l TypeLimits) message() *ltspb.TypeLimits {
+	return &ltspb.TypeLimits{
+		MaxRunning: unlessZero(int32(l.MaxRunning)), StartsPerSecond: unlessZero(l.StartsPerSecond), Paused: l.Paused,
+	}
+}
+
 // SetGroupLimits changes the limits of a group. They apply at once, and survive restarts.
 func (c *Client) SetGroupLimits(ctx context.Context, group string, limits GroupLimits) error {
 	request := &ltspb.SetGroupLimitsRequest{NodeGroup: group, Limits: &ltspb.GroupLimits{
@@ -43,6 +56,19 @@ func (c *Client) SetGroupLimits(ctx context.Context, group string, limits GroupL
 		KeyInOrder: limits.KeyInOrder,
 	}}
 	return c.call(ctx, "/lts.v1.AdminService/SetGroupLimits", request, &ltspb.SetGroupLimitsResponse{})
+}
+
+// SetTypeLimits edits or pauses a job type. The edit goes before JobType.Limit and outlasts deployments, until NoLimit
+// removes it. A zero field keeps its value.
+func (c *Client) SetTypeLimits(ctx context.Context, group, jobType string, limits TypeLimits) error {
+	types := map[string]*ltspb.TypeLimits{jobType: limits.message()}
+	request := &ltspb.SetGroupLimitsRequest{NodeGroup: group, Limits: &ltspb.GroupLimits{Types: types}}
+	var reply ltspb.SetGroupLimitsResponse
+	err := c.call(ctx, "/lts.v1.AdminService/SetGroupLimits", request, &reply)
+	if warning := reply.GetWarning(); warning != "" {
+		c.log.Warn("lts: " + warning)
+	}
+	return err
 }
 
 // SetKeyLimits changes the limits of one key in a group.

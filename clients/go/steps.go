@@ -96,12 +96,10 @@ func (t JobType[T]) childJob(payload *T, options []Option) (job *ltspb.Job, err 
 	if payload != nil {
 		job, err = t.job(*payload, nil)
 	} else {
-		job = t.withOptions(&ltspb.Job{NodeGroup: t.group, Type: t.name}, nil)
+		job = applyOptions(&ltspb.Job{NodeGroup: t.group, Type: t.name}, t.defaults)
 	}
 	clearRunFields(job)
-	for _, option := range options {
-		option(job)
-	}
+	addOwnOptions(job, options)
 	given := proto.CloneOf(job)
 	if clearRunFields(job); !proto.Equal(job, given) {
 		err = errors.Join(err, &Error{Reason: "INVALID_ARGUMENT", Message: "a step or part cannot have an id, a delay, " +

@@ -45,6 +45,7 @@ type Worker struct {
 	group      string
 	options    WorkerOptions
 	handlers   map[string]Handler
+	typeRules  []*ltspb.TypeRules
 	middleware []func(Handler) Handler
 	// hasDurableTypes is true once HandleDurable has added a handler.
 	hasDurableTypes bool
@@ -79,7 +80,7 @@ func (w *Worker) Run(ctx context.Context) error {
 	host, _ := os.Hostname()
 	offer := &ltspb.TakeTasksRequest{
 		Types: slices.Sorted(maps.Keys(handlers)), Tags: append([]string{"lts.can:period"}, w.options.Tags...),
-		Shards: w.options.Shards, Release: w.options.Release, JournalChunks: w.hasDurableTypes,
+		Shards: w.options.Shards, Release: w.options.Release, JournalChunks: w.hasDurableTypes, TypeRules: w.typeRules,
 		Lease: milliseconds(w.options.Lease), Wait: new(pollWait.Milliseconds()),
 		Host: sendable(host, 128), Pid: int32(os.Getpid()), Version: Version, ProcessId: newID(),
 	}

@@ -20,7 +20,7 @@ if sys.version_info < (3, 15):
 from ._app.app import App
 from ._app.context import JobContext, current_job
 from ._app.job import Job
-from ._app.limits import GroupLimits, KeyLimits, Limits
+from ._app.limits import GroupLimits, KeyLimits, Limits, TypeLimits
 from ._app.live_schedules import Schedules, ScheduleStatus
 from ._app.new_job import NewJob
 from ._app.options import JobOptions
@@ -39,5 +39,6 @@ __all__ = [
     "App", "BatchFailed", "Client", "DoNotRetry", "EndedParts", "GroupLimits", "Job", "JobContext", "JobFailed",
     "JobOptions", "JobResult", "KeyLimits", "Limits", "LtsError", "NewJob", "PartCounts", "PartResult", "Period",
     "Received", "RetryLater", "Run", "RunState", "RunStatus", "ScheduleStatus", "Schedules", "Shard", "Sleep", "Step",
-    "StepFailed", "StepOptions", "Stopped", "Suspended", "Task", "TaskLogHandler", "Worker", "Workflow", "current_job",
+    "StepFailed", "StepOptions", "Stopped", "Suspended", "Task", "TaskLogHandler", "TypeLimits", "Worker", "Workflow",
+    "current_job",
 ]  # fmt: skip

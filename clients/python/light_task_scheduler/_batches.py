@@ -28,7 +28,7 @@ def run_batch(
         raise DoNotRetry(f"a part or shard cannot wait for parts; {advice}")
     window = _PartWindow(parts, name, given, max_parallel)
     while window.has_more():
-        parts.add_to_batch(name, window.next_turn())
+        parts.add_to_batch(name, window.next_turn(), max_parallel)
     end = _wait_for("ended", parts, name, **({"max_parallel": window.max_parallel} if window.max_parallel else {}))
     parts.require_stored()
     results = functools.partial(_batch_results, parts, name, end["next_page_token"])

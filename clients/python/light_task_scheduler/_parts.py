@@ -17,7 +17,6 @@ from ._played import now_ms
 from ._texts import name_refusal
 from ._values import Json, encode
 
-_LOSS_WARNING = "on_worker_loss FAIL of a run does not apply to its parts; give each part FAIL or REQUEUE"
 _LIVE_STATES = ["WAITING", "READY", "EXECUTING", "CANCELLING"]
 _FAILED_STATES = ["FAILED", "LOST", "CANCELLED"]
 # Other jobs of the group wait for the commit of a batch.
@@ -37,7 +36,6 @@ class Parts:
         self.is_part = "parent" in self._job and not self._job["parent"].get("step")
         self._signals = len(task.get("run_state", {}).get("signals", {}))
         self._must_wait = bool(task.get("has_parts") or task.get("kept_ending"))
-        self._warns_of_loss = self._job.get("on_worker_loss") == "ON_WORKER_LOSS_FAIL"
         # Failed parts that the runner had handled, according to a kept end.
         self._seen_failures = 0
         #: The failures of the batches. A durable job has its own in its journal.
@@ -53,9 +51,9 @@ class Parts:
             count += len(batch)
         return count
 
-    def add_to_batch(self, name: str, parts: Iterable[Mapping[str, Any]]) -> None:
+    def add_to_batch(self, name: str, parts: Iterable[Mapping[str, Any]], max_parallel: int) -> None:
         joined = self.joined.setdefault(name, set())
-        for jobs in batches((self._job_of(part, name) for part in parts), _MAX_BATCH_PARTS):
+        for jobs in batches((self._job_of(part, name, max_parallel) for part in parts), _MAX_BATCH_PARTS):
             self._send(jobs, joined)
 
     def pause(self, awaited_type: str | None, began_at: float) -> None:
@@ -146,7 +144,7 @@ class Parts:
         reply = self._call("AdminService/ListAttempts", {"instance_id": self._task["instance_id"]})
         return [each for each in reply.get("attempts", []) if each["attempt"] < self._task["attempt"]]
 
-    def _job_of(self, part: Mapping[str, Any], batch: str = "") -> Json:
+    def _job_of(self, part: Mapping[str, Any], batch: str = "", max_parallel: int = 0) -> Json:
         job = written_job(part)
         if job.get("name") in (None, ""):
             raise DoNotRetry("a part has no name; give each one that is unique in its run and the same in each attempt")
@@ -156,9 +154,6 @@ class Parts:
         for field in ("task_id", "delay") if is_job else ("task_id", "node_group", "limit_key", "delay"):
             if field in job:
                 raise DoNotRetry(f"part {job['name']} has a {field}, which parts cannot have")
-        if self._warns_of_loss and "on_worker_loss" not in job:
-            self._warns_of_loss = False
-            self._link.log(_LOSS_WARNING, "WARN")
         if is_job:
             job = self._stored_job_part(job)
         job.update({key: self._job[key] for key in ("node_group", "trace_parent", "trace_state") if key in self._job})
@@ -171,6 +166,8 @@ class Parts:
             raise LtsError("INVALID_ARGUMENT", refusal)
         if batch:
             job["parent"]["origin"] = _BATCH_PREFIX + batch
+        if max_parallel:
+            job["parent"]["max_parallel"] = max_parallel
         return job
 
     def runs_elsewhere(self, part: Mapping[str, Any]) -> bool:

@@ -32,6 +32,8 @@ class Runners:
         self.by_type: ChainMap[str, Callable[[Task], object]] = ChainMap()
         self.loop: asyncio.AbstractEventLoop | None = None
         self.durable_types: set[str] = set()
+        #: The declarations of the typed jobs, by type.
+        self.type_rules: dict[str, Json] = {}
         #: The owners of hooks. Those of the first surround the others.
         self.hooks = [hooks]
 

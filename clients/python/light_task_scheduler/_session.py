@@ -134,7 +134,9 @@ class Session:
             return None
         # The other types may soon be wanted again.
         wait = _POLL_WAIT / 10 if unwanted else _POLL_WAIT
-        return {**self._offer, "types": types, "max_tasks": count, "wait": round(wait * 1000)}
+        declared = self._offer["type_rules"]
+        rules = [declared[each] for each in types if each in declared]
+        return {**self._offer, "types": types, "type_rules": rules, "max_tasks": count, "wait": round(wait * 1000)}
 
     def _items(self, kind: str, attempts: Iterable[Attempt]) -> dict[Attempt, Json]:
         """Returns the reports that fit into one call. Log lines get at most half of it."""

@@ -135,7 +135,7 @@ class Worker(Hooks):
         node_id = self._node_id or f"{socket.gethostname()[:100]}-{os.getpid()}"
         nodes = [{"node_group": group, "node_id": node_id} for group in self._groups]
         types = list(self._runners.by_type)
-        offer: Json = {**self._offer, "types": types}
+        offer: Json = {**self._offer, "types": types, "type_rules": dict(self._runners.type_rules)}
         if self._runners.durable_types:
             offer["journal_chunks"] = True
         with contextlib.ExitStack() as opened:

@@ -70,9 +70,6 @@ it('the Go module passes its own tests under the race detector', async () => {
   expect(await logOf('job', 'TestNoPayload-number')).toEqual([expect.stringContaining('the job has no payload')]);
   for (const type of ['fields', 'optional', 'empty', 'bytes'])
     expect(await logOf('job', `TestNoPayload-${type}`)).toEqual([]);
-  for (const task of ['fails', 'panics'])
-    expect(await logOf(task, 'TestMissingRetries')).toEqual([expect.stringContaining('its type declares 3')]);
-  for (const task of ['final', 'retried']) expect(await logOf(task, 'TestMissingRetries')).toEqual([]);
   expect(await logOf('plain')).toEqual(['begun a=1 g.b=2']);
   await eventually(async () => !(await suite.lts('feedback', 'list', '--json')).includes('TestReceive'));
 });

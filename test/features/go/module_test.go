@@ -179,25 +179,15 @@ func TestUnstorableStep(t *testing.T) {
 	}
 }
 
-// go.system.test.ts reads the logs of these runs.
-func TestMissingRetries(t *testing.T) {
-	t.Parallel()
-	worker := lts.NewWorker(client, t.Name(), lts.WorkerOptions{})
-	lts.Define[string](t.Name(), "job", lts.Retries(3)).Handle(worker, func(_ context.Context, job *lts.Job[string]) error {
-		switch job.Payload {
-		case "panics":
-			panic("down")
-		case "final":
-			return lts.DoNotRetry(errors.New("down"))
-		}
-		return lts.RetryAfter(time.Millisecond, errors.New("down"))
-	})
-	go worker.Run(t.Context())
-	plain := lts.Define[string](t.Name(), "job")
-	for _, how := range []string{"fails", "panics", "final"} {
-		contains(t, resultOf(plain.Submit(ctx, client, how, lts.TaskID(how))), "down")
+func TestLimitOutOfRange(t *testing.T) {
+	for field, limits := range map[string]lts.TypeLimits{
+		"MaxRunning": {MaxRunning: lts.NoLimit}, "StartsPerSecond": {StartsPerSecond: math.NaN()}, "Paused": {Paused: new(true)},
+	} {
+		func() {
+			defer func() { contains(t, fmt.Sprint(recover()), field+" is") }()
+			lts.Define[string](t.Name(), "bank").Limit(limits)
+		}()
 	}
-	contains(t, resultOf(plain.Submit(ctx, client, "fails", lts.TaskID("retried"), lts.Retries(1))), "down")
 }
 
 type retention struct {

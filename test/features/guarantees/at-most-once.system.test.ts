@@ -233,10 +233,3 @@ it('a runner that is in its wait gets the grace time, because no other worker co
   await runParts();
   expect([await outcome(), effects]).toEqual(['SUCCEEDED: summed up', ['bill', 'x', 'y']]);
 });
-
-it('a run warns once that its parts may run twice', async () => {
-  const { stage } = await startBilling();
-  await stage.advance(minuteMs);
-  const lines = await stage.during(stage.client.logs(name));
-  expect(lines.map(({ text }) => text)).toEqual([expect.stringContaining('does not apply to its parts')]);
-});

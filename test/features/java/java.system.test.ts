@@ -182,7 +182,8 @@ it('has typed jobs, mappers, hooks, traces, batches, namespaces and a context fo
     'finish returned',
     'notice JobFailedException',
     'leave JobFailedException',
-    'retried JobFailedException',
+    'no-slots IllegalArgumentException',
+    'no-rate IllegalArgumentException',
     `trace 00-${'a'.repeat(32)}-${'b'.repeat(16)}-01`,
     'same-type SUBMIT_OUTCOME_DUPLICATE_IGNORED',
     'other-type INVALID_ARGUMENT',
@@ -202,9 +203,6 @@ it('has typed jobs, mappers, hooks, traces, batches, namespaces and a context fo
     'unit-equal [true, false]',
     'unit-stop CancellationException',
   ]);
-  const logOf = (task_id: string): Promise<unknown[]> => server.client.logs({ task_id, node_group: 'typed' });
-  expect(await logOf('fails')).toMatchObject([{ text: expect.stringContaining('its type declares 1') }]);
-  expect([await logOf('final'), await logOf('retried')]).toEqual([[], []]);
   const words = ['schedule', 'list', '--group', 'test:typed', '-o', 'json', '--target', server.addresses.grpc];
   expect((await lts(words)).out).toMatch(/NODE[^]*Etc\/GMT-8/);
 });

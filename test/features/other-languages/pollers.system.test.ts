@@ -36,6 +36,29 @@ describe.each(['sqlite', 'postgres'] as const)('a worker that polls with JSON on
     expect(await suite.lts('job', 'show', id)).not.toMatch(/\blate\b/i);
   });
 
+  it('declares rules and limits, and is told what is wrong with a declaration', async () => {
+    const me = poller('declared');
+    const rules = { type: 'resize', max_retry_times: 1, retry_policy: { delay: '1ms' }, execution_timeout: '1h' };
+    const offer = { type_rules: [{ ...rules, limits: { max_running: 1 } }], max_tasks: 2 };
+    const id = await submit('declared');
+    await suite.submit('second', { node_group: 'declared', type: 'resize' });
+    const first = await me.take(offer);
+    expect(first).toMatchObject({ instance_id: id, job: { max_retry_times: 1, execution_timeout: '3600000' } });
+    expect(await me.poll({ ...offer, wait: 0 })).toEqual([]);
+    expect(await suite.lts('job', 'explain', '--task-id', 'second', '--group', 'declared')).toContain('as worker me');
+    await me.end(first, 'EXCEPTION');
+    for (let left = 2; left > 0; left--) await me.end(await me.take(offer), 'SUCCESS');
+    expect(await suite.ended(id)).toMatchObject({ state: 'INSTANCE_STATE_SUCCEEDED', attempt: 2 });
+    for (const [refusal, ...type_rules] of [
+      [/type_rules.type .*one of the types that this worker runs/, { type: 'crop' }],
+      [/type_rules.type .*each type once/, rules, rules],
+      [/type_rules.resize.max_retry_times is -1/, { ...rules, max_retry_times: -1 }],
+      [/type_rules.resize.limits.max_running is 0/, { ...rules, limits: { max_running: 0 } }],
+      [/only an operator pauses a type/, { ...rules, limits: { paused: true } }],
+    ] as const)
+      await expect(me.poll({ type_rules, wait: 0 })).rejects.toThrow(refusal);
+  });
+
   it('waits for the runs of several groups in one call', async () => {
     type Answers = { instances?: { instance_id: string; message: string }[]; refusals?: object[] };
     const me = poller('awaited');

@@ -63,21 +63,14 @@ with contextlib.closing(Scheduler()) as scheduler, scheduler as lts:
     expect((await suite.client.list({ node_group: 'reports' })).instances).toEqual([]);
   });
 
-  it('say in their log that they have failed without the retries of their type', async () => {
+  it('refuse a limit of a type that is out of range', async () => {
     const code = `
-@app.job('flaky', retries=1, retry_delay='1ms')
-def flaky(how: str) -> None: raise DoNotRetry('down') if how == 'final' else OSError('down')
-threading.Thread(target=app.worker().run, daemon=True).start()
-for how, retries in (('fails', 0), ('final', 0), ('retried', 1)):
-    print(fails(flaky.using(task_id=how, retries=retries).submit(how).result).split(':')[0])
-pid.submit().result()`;
-    expect((await lines('flaky', code)).filter((line) => line === 'JobFailed')).toHaveLength(3);
-    const hintsOf = async (task_id: string): Promise<unknown[]> =>
-      (await suite.client.logs({ task_id, node_group: 'flaky' })).filter(({ text }) =>
-        text.includes('type declares 1'),
-      );
-    expect(await hintsOf('fails')).toHaveLength(1);
-    expect([await hintsOf('final'), await hintsOf('retried')]).toEqual([[], []]);
+for limits in (dict(max_running=0), dict(max_running=True), dict(starts_per_second=0), dict(starts_per_second='5')):
+    print(fails(lambda: app.job('bank', **limits)))
+app.job('bank', max_running=1, starts_per_second=0.5)`;
+    expect(await lines('limited', code)).toEqual(
+      having('max_running is 0', 'max_running is True', 'starts_per_second is 0', "starts_per_second is '5'"),
+    );
   });
 
   it('return each supported type as it was given, and refuse the nearest wrong value', async () => {

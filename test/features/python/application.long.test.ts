@@ -340,7 +340,7 @@ it.each(['postgres', 'sqlite'] as const)(
     const env = { PYTHONPATH: project, DJANGO_SETTINGS_MODULE: 'shop.settings', DATABASE_URL: database.url };
     await migrate(project, env);
     expect(await start(['-m', 'pytest', project], { ...env, LTS_BIN: ltsLauncher() }).result()).toMatch(
-      /= 4 passed in/,
+      /= 5 passed in/,
     );
   },
 );

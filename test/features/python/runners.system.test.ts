@@ -394,7 +394,6 @@ def marks(task):
     expect(await suite.ended(parent)).toMatchObject({ state: 'INSTANCE_STATE_SUCCEEDED', message: 'billed' });
     const said = workers.flatMap(({ output }) => output.match(/^(called|part)$/gm) ?? []);
     expect(said).toEqual(['called', 'part']);
-    expect(JSON.stringify(await suite.client.logs({ instance_id: parent }))).toContain('does not apply to its parts');
   });
 
   it.each([

@@ -162,6 +162,9 @@ it('refuses at the start what cannot work', async () => {
     ['is private', 'Hidden'],
     ['only one payload', 'TwoPayloads'],
     ['both run the type plain', 'Twice'],
+    ['follows as a @Bean', 'TwoConstants'],
+    ['started', 'Settled'],
+    ['keep only one of them a bean', 'TwoBeans'],
     ['lacks @LtsRunner', 'NoRunner'],
     ['lts.gateway is missing', 'Plain', '--lts.gateway='],
     ['lts.group is missing', 'Plain', '--lts.group='],
@@ -242,6 +245,19 @@ it('fires schedules whose type or task id is any text', async () => {
   for (const [task_id, result] of Object.entries({ 日结: 'settled', "Report (1) für o'brien": 'reported' })) {
     const fired = eventually(async () => {
       const { instances } = await server.client.list({ node_group: 'named', task_id, states: ['SUCCEEDED'] });
+      return instances[0]?.message;
+    });
+    expect(await Promise.race([fired, started])).toBe(result);
+  }
+  expect(await start()).toBe('started');
+});
+
+it('gives a schedule the rules of the constant JobType of its runner, unless it sets them', async () => {
+  const start = starts('ruled');
+  const started = start('Sweeper', '--stay');
+  for (const [task_id, result] of Object.entries({ sweep: '1 retries, 3600000 ms', zero: '0 retries, 0 ms' })) {
+    const fired = eventually(async () => {
+      const { instances } = await server.client.list({ node_group: 'ruled', task_id, states: ['SUCCEEDED'] });
       return instances[0]?.message;
     });
     expect(await Promise.race([fired, started])).toBe(result);

@@ -27,6 +27,7 @@ from .run import Run, stored_run
 from .schedules import apply_schedules, warn_of_missing_schedules
 from .signature import UntypedResult
 from .status import JobResult
+from .type_rules import type_limits, type_rules_of
 from .workflow import Step, Workflow
 
 
@@ -51,6 +52,7 @@ class App(Hooks):
         self.schedules, self.limits = Schedules(self), Limits(self)
         self._runners: dict[str, Callable[[Task], object]] = {}
         self._durable_types: set[str] = set()
+        self._type_rules: dict[str, Json] = {}
         self._schedules: list[Json] = []
         self._has_applied = False
         self.around(job_scope)
@@ -63,9 +65,14 @@ class App(Hooks):
         step_options: StepOptions | None = None,
         removed: Sequence[str] = (),
         partial_payload: bool = False,
+        max_running: int | None = None,
+        starts_per_second: float | None = None,
         **options: Unpack[JobOptions],
     ) -> _JobDecorator:
         """Registers a function, which may be async. Its return is a success, and an exception uses a retry.
+
+        Its retries and timeout also apply to jobs that only name the type. `max_running` and `starts_per_second` limit
+        the type across all workers.
 
         A `durable` job has the steps, sleeps and waits of `current_job()`. Its steps default to `step_options`.
 
@@ -82,6 +89,7 @@ class App(Hooks):
         if isinstance(removed, str) or not all(isinstance(each, str) for each in removed):
             raise TypeError('give removed as a list of texts, such as ["legacy", "rows.note"]')
         step_timeout = policy_of(step_options or {}).timeout
+        rules = type_rules_of(fields, type_limits(max_running, starts_per_second))
 
         def register(function: Any) -> Any:
             is_async = inspect.iscoroutinefunction(function)
@@ -93,6 +101,7 @@ class App(Hooks):
                 job._step_options = step_options or {}
                 self._durable_types.add(job_type)
             self._runners[job_type] = job._perform
+            self._type_rules[job_type] = rules
             return job
 
         return register
@@ -120,6 +129,7 @@ class App(Hooks):
         worker = Worker(self.client, self.group, **options)
         worker._runners.by_type.maps.append(self._runners)
         worker._runners.durable_types = self._durable_types
+        worker._runners.type_rules = self._type_rules
         worker._runners.hooks.insert(0, self)
         worker._after_start = self._check_schedules
         return worker

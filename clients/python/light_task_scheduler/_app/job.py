@@ -9,7 +9,7 @@ from .._awaiting import resolve
 from .._durable.items import StepOptions
 from .._durable.journal import Journal
 from .._durable.steps import Steps
-from .._errors import DoNotRetry, Sleep, UnknownMembers, UnreadablePayload
+from .._errors import UnknownMembers, UnreadablePayload
 from .._jobs import is_schedule
 from .._own_tasks import package_of
 from .._ended_parts import PartResult
@@ -21,6 +21,7 @@ from .options import JobOptions, fields_of, step_fields
 from .run import Run, find_run, stored_run
 from .signature import JobSignature
 from .status import JobResult, RunStatus
+from .type_rules import without_type_retries
 from .workflow import Step
 
 if TYPE_CHECKING:
@@ -37,6 +38,8 @@ class Job[**Arguments, Returned, Result]:
         functools.update_wrapper(self, function)
         self._app, self._function, self._fields, self._signature = app, function, fields, JobSignature(function)
         self._defaults = fields
+        # The fields that `using` has given.
+        self._own: Json = {}
         # Only a durable job has them.
         self._step_options: StepOptions | None = None
         self._removed: Sequence[str] = ()
@@ -49,7 +52,8 @@ class Job[**Arguments, Returned, Result]:
     def using(self, **options: Unpack[JobOptions]) -> Job[Arguments, Returned, Result]:
         """Returns a copy with further options."""
         job = copy.copy(self)
-        job._fields = fields_of(options, self._fields)
+        job._own = fields_of(options, self._own)
+        job._fields = without_type_retries(fields_of(options, self._fields), job._own)
         return job
 
     def submit(self, /, *args: Arguments.args, **kwargs: Arguments.kwargs) -> Run[Result]:
@@ -113,24 +117,12 @@ class Job[**Arguments, Returned, Result]:
             arguments = self._signature.read_job(task.job, task.payload)
         except (TypeError, ValueError) as error:
             raise UnreadablePayload(f"the payload does not fit {self._fields['type']}: {error}") from error
-        try:
-            if self._step_options is None:
-                result = call_job(task, self._function, (), arguments)
-            else:
-                result = _call_durable_job(task, self._function, arguments, self._step_options)
-        except BaseException as error:
-            self._warn_of_missing_retries(task, error)
-            raise
+        if self._step_options is None:
+            result = call_job(task, self._function, (), arguments)
+        else:
+            result = _call_durable_job(task, self._function, arguments, self._step_options)
         # A durable job that is suspended has no result.
         return None if task._link.ending else self._signature.write_result(result)
-
-    def _warn_of_missing_retries(self, task: Task, error: BaseException) -> None:
-        declared = self._fields.get("max_retry_times")
-        stop = task._link.stop_reason
-        would_retry = stop == "TIMEOUT" if stop else not isinstance(error, (DoNotRetry, Sleep))
-        if declared and would_retry and not task.job.get("max_retry_times"):
-            advice = "to get them, submit the job with submit() of its function, or give it max_retry_times"
-            task.log(f"this job has no retries, although its type declares {declared}; {advice}", "WARN")
 
 
 class AsyncJob(Job[Any, Any, Any]):

@@ -1,5 +1,6 @@
-"""The limits of a group and of its keys."""
+"""The limits of a group, of its job types and of its keys."""
 
+import warnings
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, TypedDict, Unpack
 
@@ -32,6 +33,14 @@ class KeyLimits(TypedDict, total=False):
     paused: bool
 
 
+class TypeLimits(TypedDict, total=False):
+    """None removes an edit, so that the limit of `App.job` applies."""
+
+    max_running: int | None
+    starts_per_second: float | None
+    paused: bool
+
+
 def _written_limits(limits: Mapping[str, Any], known: Mapping[str, Any]) -> Json:
     for name in limits:
         if name not in known:
@@ -51,6 +60,16 @@ class Limits:
 
     async def aset_group(self, **limits: Unpack[GroupLimits]) -> None:
         await off_loop(lambda: self.set_group(**limits))
+
+    def set_type(self, job_type: str, **limits: Unpack[TypeLimits]) -> None:
+        """Edits or pauses a job type. The edit goes before the limits in the code, and outlasts deployments."""
+        types = {job_type: _written_limits(limits, TypeLimits.__annotations__)}
+        request = {"node_group": self._app.group, "limits": {"types": types}}
+        if warning := self._app.client.call("AdminService/SetGroupLimits", request).get("warning"):
+            warnings.warn(warning, stacklevel=2)
+
+    async def aset_type(self, job_type: str, **limits: Unpack[TypeLimits]) -> None:
+        await off_loop(lambda: self.set_type(job_type, **limits))
 
     def set_key(self, limit_key: str, **limits: Unpack[KeyLimits]) -> None:
         request = {"node_group": self._app.group, "limits": _written_limits(limits, KeyLimits.__annotations__)}

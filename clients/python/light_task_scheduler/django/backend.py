@@ -23,10 +23,11 @@ from .. import Client, DoNotRetry, LtsError, Sleep, Task
 from .._app.context import trace_fields
 from .._app.job import call_job
 from .._app.options import fields_of, without_db
+from .._app.type_rules import type_rules_of
 from .._jobs import is_schedule
 from .._threads import off_loop
 from .._values import Json
-from .options import SCHEDULE_OPTIONS, task_options
+from .options import SCHEDULE_OPTIONS, task_limits, task_options
 from .outbox import find_row
 
 #: The tasks that this process has defined, by import path. No path from a job is ever imported.
@@ -120,6 +121,11 @@ class Backend(BaseTaskBackend):
         jobs = [self._fields_of(each, task_options.get(each.module_path, {})) for each in tasks]
         no_arguments: Json = {"args": [], "kwargs": {}}
         return [{"task_id": job["type"], **job, "payload_json": no_arguments} for job in jobs if is_schedule(job)]
+
+    def declared_rules(self, path: str) -> Json:
+        """Returns the rules and limits of a task."""
+        fields = self._fields_of(known_tasks[path], task_options.get(path, {}))
+        return type_rules_of(fields, task_limits.get(path, {}))
 
     def _fields_of(self, task: Any, options: Json) -> Json:
         place = {"node_group": task.queue_name, "type": task.module_path}

@@ -37,4 +37,5 @@ def build_worker(alias: str, queues: Sequence[str], **options: Any) -> tuple[App
     worker.around(_like_a_request)
     for path in known_tasks:
         worker.runner(path)(backend.perform)
+        worker._runners.type_rules[path] = backend.declared_rules(path)
     return app, worker

@@ -36,6 +36,12 @@ public class TestProgram {
   static final String CUT_TEXT = "Vielen Dank für alles 👍".substring(0, 23);
   static final Duration PATIENT = Duration.ofMinutes(3);
   static final ExecutorService pool = Executors.newCachedThreadPool();
+  static final java.util.function.Consumer<lts.proto.Job.Builder> AT_MOST_ONCE =
+      fields -> fields.setOnWorkerLoss(lts.proto.OnWorkerLoss.ON_WORKER_LOSS_FAIL);
+  static final JobType<Action> RETRIED = JobType.of("retried", Action.class).retries(2).retryDelay(Duration.ofMillis(1))
+      .executionTimeout(Duration.ofHours(1)).with(job -> job.with(fields -> fields.setMaxLost(5)));
+  static final JobType<Action> ONCE = JobType.of("once", Action.class).key(action -> "acme").with(job -> job.with(AT_MOST_ONCE));
+  static final JobType<Action> LIMITED = JobType.of("limited", Action.class).maxRunning(1).startsPerSecond(50);
   static Options options;
   static Client workerClient;
   /** Adds the runners of a program that extends this one. */
@@ -65,6 +71,9 @@ public class TestProgram {
           .runner(JobType.of("echo", Void.class), (none, job) -> done(note("start", job), HexFormat.of().formatHex(job.payload())))
           .runner(JobType.of("obey", Void.class), (none, job) -> obey(note("start", job), job.json(Action.class)))
           .runner(JobType.of(options.group, "count", Action.class), (action, job) -> done(note("start", job), "counted"))
+          .runner(RETRIED, (action, job) -> obey(note("start", job), action))
+          .runner(ONCE, (action, job) -> obey(note("start", job), action))
+          .runner(LIMITED, (action, job) -> obey(note("start", job), action))
           .run();
     }
   }
@@ -150,6 +159,12 @@ public class TestProgram {
       case "batches" -> done(job, runBatches(job, action.text.lines().toList()));
       case "keyed" -> done(job, runKeyed(job, action));
       case "follow" -> done(job, follow(job, action));
+      case "overrides" -> done(job, submitOverrides(job));
+      case "edit" -> {
+        var limit = JobLimit.maxRunning(action.count > 0 ? action.count : JobLimit.NONE);
+        workerClient.withTimeout(PATIENT).limits(options.group).setType(action.text, limit, JobLimit.paused(action.count > 0));
+        yield done(job, "edited");
+      }
       case "waits" -> waitForMany(job, action.count);
       default -> obeyInJava(job, action);
     };
@@ -229,11 +244,23 @@ public class TestProgram {
   }
 
   static String runKeyed(JobContext job, Action action) {
-    var type = JobType.of("obey", Action.class).key(action.text);
+    var type = JobType.of("obey", Action.class);
     var parts = new ArrayList<lts.JobPart>();
-    while (parts.size() < action.count) parts.add(type.part("keyed-" + parts.size(), new Action("hold", null, null, null)));
-    job.runParts("keyed", parts);
+    for (var key : action.text.split("\n")) parts.add(type.key(key).part("keyed-" + parts.size(), new Action("hold", null, null, null)));
+    if (action.count > 0) job.runParts("keyed", parts, action.count);
+    else job.runParts("keyed", parts);
     return "ended";
+  }
+
+  static String submitOverrides(JobContext job) {
+    var action = new Action("throw", "down", 1, null);
+    var failing = RETRIED.job(action);
+    workerClient.withTimeout(PATIENT).withGroup(options.group).submitMany(List.of(
+        failing.taskId("own-zero").retries(0).executionTimeout(Duration.ZERO),
+        failing.taskId("own-once").with(AT_MOST_ONCE),
+        failing.taskId("own-both").with(AT_MOST_ONCE.andThen(fields -> fields.setMaxRetryTimes(2))),
+        failing.taskId("own-none")));
+    return job.runParts("own", List.of(RETRIED.retries(0).part("own-part", action))).failed() == 1 ? "submitted" : "the part has not failed";
   }
 
   static Object hold(JobContext job) throws InterruptedException {

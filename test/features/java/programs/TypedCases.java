@@ -45,10 +45,6 @@ public class TypedCases extends ClientCases {
       if (action.matches("finish|notice")) while (!Thread.currentThread().isInterrupted()) java.util.concurrent.locks.LockSupport.park();
       if (action.equals("leave")) while (!job.stopped()) java.util.concurrent.locks.LockSupport.park();
     });
-    var flaky = JobType.of("flaky", String.class).retries(1).with(job -> job.with(fields -> fields.getRetryPolicyBuilder().setDelay(1)));
-    worker.voidRunner(flaky, (how, job) -> {
-      throw how.equals("final") ? new DoNotRetry("down") : new IllegalStateException("down");
-    });
     print("foreign", () -> worker.runner(JobType.of("other", "t", Void.class), (none, job) -> null));
     worker.start();
     print("bean", () -> resultOf(client, ECHO.job(new Order())));
@@ -56,8 +52,8 @@ public class TypedCases extends ClientCases {
     print("number", () -> resultOf(client, number));
     for (var action : List.of("finish", "notice", "leave"))
       print(action, () -> "returned" + resultOf(client, ACT.executionTimeout(Duration.ofSeconds(3)).job(action)));
-    for (var how : List.of("fails", "final")) client.submit(flaky.retries(0).job(how).taskId(how));
-    print("retried", () -> resultOf(client, flaky.job("fails").taskId("retried")));
+    print("no-slots", () -> ACT.maxRunning(0));
+    print("no-rate", () -> ACT.startsPerSecond(Double.NaN));
     resultOf(client, ACT.job("follow").trace("00-" + "a".repeat(32) + "-" + "b".repeat(16) + "-01", null));
     print("trace", () -> jobOf(client, client.runOfRequest("typed", "next").orElseThrow().id()).getTraceParent());
     client.submit(ACT.job("").taskId("one").delay(Duration.ofDays(1)));

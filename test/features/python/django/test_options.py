@@ -6,7 +6,7 @@ import pytest
 from django.db import transaction
 from django.tasks import task as django_task
 
-from light_task_scheduler import current_job
+from light_task_scheduler import Client, current_job
 from light_task_scheduler.django import task
 from shop.models import Invoice
 from shop.tasks import bill
@@ -30,6 +30,11 @@ def usual():
 @task(retries=0, timeout="50ms")
 def slow():
     current_job().sleep(600)
+
+
+@task(starts_per_second=0.1)
+def paced():
+    calls.append("paced")
 
 
 @task(cron="0 3 * * *")
@@ -57,6 +62,15 @@ def test_a_task_has_its_own_retries_and_timeout(lts):
     assert [(each.status, each.attempts) for each in results] == [("FAILED", 5), ("FAILED", 3), ("FAILED", 1)]
     assert (results[0].task.queue_name, results[0].task.priority) == ("mails", 10)
     assert "timed out" in results[2].errors[0].traceback
+
+
+def test_a_job_by_name_has_the_rules_and_limits_of_its_task(lts):
+    for each in (patient, usual, paced, paced, paced):
+        Client().submit(node_group=each.queue_name, type=each.module_path)
+    lts.advance("15s")
+    assert [calls.count(name) for name in ("patient", "usual", "paced")] == [1, 3, 2]
+    lts.advance("5h")
+    assert calls.count("patient") == 5
 
 
 def test_a_task_with_a_schedule_can_be_enqueued_too(lts):

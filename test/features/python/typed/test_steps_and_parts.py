@@ -187,6 +187,19 @@ def test_more_waiting_runs_than_slots_do_not_deadlock(lts, app, effects):
     assert len(effects) == 21
 
 
+def test_a_worker_with_a_backlog_of_waiting_runs_polls_for_their_parts_alone(lts, app, note, effects):
+    @app.job("fan", retries=1)
+    def fan() -> None:
+        effects.append("fan")
+        current_job().run_parts("all", [note.part("only", "part")])
+
+    runs = app.submit_many(fan.job() for _ in range(30))
+    with lts.worker(app, threads=1):
+        for run in runs:
+            run.result("200s")
+    assert effects.index("part") < 30 and len(effects) == 60
+
+
 @pytest.mark.parametrize("look, state", [
     (repr, "FAILED"), (lambda ended: ended.failed, "SUCCEEDED"), (lambda ended: ended.results(), "SUCCEEDED"),
 ])

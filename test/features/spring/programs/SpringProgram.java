@@ -6,10 +6,14 @@ import lts.*;
 import lts.spring.*;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.context.annotation.Bean;
 
 /** The test program of the conformance suite on the starter. Its actions are those of java/programs/TestProgram.java. */
 @ImportAutoConfiguration(LtsAutoConfiguration.class)
 public class SpringProgram {
+  static final JobType<?> RETRIED = TestProgram.RETRIED;
+  static final JobType<?> ONCE = TestProgram.ONCE;
+
   SpringProgram(Client client) {
     TestProgram.workerClient = client;
   }
@@ -39,6 +43,26 @@ public class SpringProgram {
   @LtsRunner("count")
   Object count(TestProgram.Action action, JobContext job) {
     return TestProgram.done(TestProgram.note("start", job), "counted");
+  }
+
+  @Bean
+  static JobType<?> limitedType() {
+    return TestProgram.LIMITED;
+  }
+
+  @LtsRunner("retried")
+  Object retried(TestProgram.Action action, JobContext job) throws Exception {
+    return obey(action, job);
+  }
+
+  @LtsRunner("once")
+  Object once(TestProgram.Action action, JobContext job) throws Exception {
+    return obey(action, job);
+  }
+
+  @LtsRunner("limited")
+  Object limited(TestProgram.Action action, JobContext job) throws Exception {
+    return obey(action, job);
   }
 
   @LtsRunner(value = "steps", durable = true)

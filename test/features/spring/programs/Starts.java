@@ -2,8 +2,11 @@ import java.time.*;
 import java.util.*;
 import java.util.concurrent.Flow;
 import java.util.stream.Stream;
+import lts.JobType;
 import lts.spring.*;
+import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.annotation.Bean;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.support.CronExpression;
@@ -71,6 +74,35 @@ public class Starts {
 
   static class Twice extends Plain {
     @LtsRunner("plain") void again() {}
+  }
+
+  static class TwoConstants extends Plain {
+    static final JobType<Void> ONE = JobType.of("plain", Void.class).maxRunning(1);
+    static final JobType<Void> OTHER = ONE.retries(1);
+  }
+
+  static class Settled extends TwoConstants {
+    @Bean static JobType<Void> one() {
+      return ONE;
+    }
+  }
+
+  static class TwoBeans extends Settled {
+    @Bean static JobType<Void> other() {
+      return OTHER;
+    }
+  }
+
+  @AutoConfigurationPackage(basePackages = "depot")
+  static class Sweeper {
+    @LtsRunner("sweep") @LtsSchedule(fixedDelay = "1s") String inherits(lts.JobContext job) {
+      return job.retriesLeft() + " retries, " + job.task().getJob().getExecutionTimeout() + " ms";
+    }
+
+    @LtsRunner(value = "sweep", taskId = "zero") @LtsSchedule(fixedDelay = "1s", retries = 0, timeout = "0s")
+    String zero(lts.JobContext job) {
+      return inherits(job);
+    }
   }
 
   static class NoRunner {

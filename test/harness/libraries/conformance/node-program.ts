@@ -36,6 +36,17 @@ const clientOptions = {
   submitTimeout: 120_000,
 };
 
+const retried = jobType({
+  type: 'retried',
+  node_group: group,
+  max_retry_times: 2,
+  retry_policy: { delay: 1 },
+  execution_timeout: '1h',
+  max_lost: 5,
+});
+const once = jobType({ type: 'once', node_group: group, on_worker_loss: 'FAIL', limit_key: 'acme' });
+const limited = jobType({ type: 'limited', node_group: group, limits: { max_running: 1, starts_per_second: 50 } });
+
 function note(event: string, { job, attempt }: Pick<RunnerContext, 'job' | 'attempt'>): void {
   appendFileSync(effects, `${event} ${job.taskId} ${attempt}\n`);
 }
@@ -106,6 +117,30 @@ async function follow(context: RunnerContext, { text: instance_id, count }: Acti
   }
 }
 
+async function submitOverrides({ runParts }: RunnerContext): Promise<string> {
+  const client = new JobClient(clientOptions);
+  const throws = { do: 'throw', text: 'down', count: 1 };
+  await client.submitMany([
+    retried.job(throws, { task_id: 'own-zero', max_retry_times: 0, execution_timeout: 0 }),
+    retried.job(throws, { task_id: 'own-once', on_worker_loss: 'FAIL' }),
+    retried.job(throws, { task_id: 'own-both', on_worker_loss: 'FAIL', max_retry_times: 2 }),
+    retried.job(throws, { task_id: 'own-none' }),
+  ]);
+  await client.close();
+  const { failed } = await runParts('own', [retried.part('own-part', throws, { max_retry_times: 0 })]);
+  return failed === 1 ? 'submitted' : 'the part has not failed';
+}
+
+async function editType({ text, count }: Action): Promise<string> {
+  const client = new JobClient(clientOptions);
+  await client.limits.setGroup({
+    node_group: group,
+    types: { [text]: { max_running: count || null, paused: count > 0 } },
+  });
+  await client.close();
+  return 'edited';
+}
+
 const actions: Record<string, (context: RunnerContext, action: Action) => unknown> = {
   return: (_, { text }) => text,
   throw: (_, { text, count }) => Promise.reject(new Error(text.repeat(count))),
@@ -124,6 +159,8 @@ const actions: Record<string, (context: RunnerContext, action: Action) => unknow
   period: ({ period }) => `${period?.from.getTime()} ${period?.until.getTime()} ${period?.date}`,
   cut: () => cutText,
   follow,
+  overrides: submitOverrides,
+  edit: (_, action) => editType(action),
   waits: (context, { count }) => waitForMany(context, count),
   signals: ({ signals }, { text }) =>
     text
@@ -139,11 +176,9 @@ const actions: Record<string, (context: RunnerContext, action: Action) => unknow
     return results.join('\n');
   },
   keyed: async ({ runParts }, { text, count }) => {
-    const held = { as_job: true, type: 'obey', payload: '{"do":"hold"}', limit_key: text } as const;
-    await runParts(
-      'keyed',
-      Array.from({ length: count }, (_, at) => ({ name: `keyed-${at}`, ...held })),
-    );
+    const held = { as_job: true, type: 'obey', payload: '{"do":"hold"}' } as const;
+    const parts = text.split('\n').map((limit_key, at) => ({ name: `keyed-${at}`, limit_key, ...held }));
+    await runParts('keyed', parts, count > 0 ? { max_parallel: count } : {});
     return 'ended';
   },
   parts: async ({ addParts, runParts }, { parts, wait }) => {
@@ -176,7 +211,11 @@ if (process.argv[2] !== 'work') {
   await client.close();
 } else {
   const count = jobType({ type: 'count', node_group: group, payload: z.object({ count: z.int() }) });
+  const obey = noted((context) => actions[context.job.json<Action>().do]?.(context, context.job.json()));
   const runners = {
+    ...retried.runner((_, context) => obey(context)),
+    ...once.runner((_, context) => obey(context)),
+    ...limited.runner((_, context) => obey(context)),
     ...count.runner((_, context) => noted(() => 'counted')(context)),
     steps: durable(async (context) => {
       note('start', context);
@@ -185,7 +224,7 @@ if (process.argv[2] !== 'work') {
       return result;
     }),
     echo: noted(({ job }) => job.payload.toString('hex')),
-    obey: noted((context) => actions[context.job.json<Action>().do]?.(context, context.job.json())),
+    obey,
   };
   await new TaskTracker({
     trackers: [address],

@@ -2,6 +2,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"encoding/json"
@@ -134,12 +135,34 @@ func runBatches(ctx context.Context, job *lts.Job[action]) (string, error) {
 }
 
 func runKeyed(ctx context.Context, job *lts.Job[action]) (string, error) {
-	parts := make([]lts.Part, job.Payload.Count)
-	for at := range parts {
-		parts[at] = lts.Define[action](options.Group, "obey").Part(fmt.Sprint("keyed-", at), action{Do: "hold"}, lts.LimitKey(job.Payload.Text))
+	var parts []lts.Part
+	for at, key := range strings.Split(job.Payload.Text, "\n") {
+		parts = append(parts, lts.Define[action](options.Group, "obey").Part(fmt.Sprint("keyed-", at), action{Do: "hold"}, lts.LimitKey(key)))
 	}
-	_, err := job.RunParts(ctx, "keyed", parts, lts.PartsOptions{})
+	_, err := job.RunParts(ctx, "keyed", parts, lts.PartsOptions{MaxParallel: job.Payload.Count})
 	return "ended", err
+}
+
+func atMostOnce(j *ltspb.Job) { j.OnWorkerLoss = ltspb.OnWorkerLoss_ON_WORKER_LOSS_FAIL }
+
+func retriedType() lts.JobType[action] {
+	maxLost := func(j *ltspb.Job) { j.MaxLost = new(int32(5)) }
+	return lts.Define[action](options.Group, "retried", lts.Retries(2), lts.RetryDelay(time.Millisecond), lts.Timeout(time.Hour), maxLost)
+}
+
+func submitOverrides(ctx context.Context, job *lts.Job[action]) (string, error) {
+	throws := action{Do: "throw", Text: "down", Count: 1}
+	for task, own := range map[string][]lts.Option{
+		"own-zero": {lts.Retries(0), lts.Timeout(0)}, "own-once": {atMostOnce}, "own-both": {lts.Retries(2), atMostOnce}, "own-none": nil,
+	} {
+		_, err := retriedType().Submit(ctx, client, throws, append(own, lts.TaskID(task))...)
+		check(err)
+	}
+	ended, err := job.RunParts(ctx, "own", []lts.Part{retriedType().Part("own-part", throws, lts.Retries(0))}, lts.PartsOptions{})
+	if err != nil || ended.Failed() != 1 {
+		return "the part has not failed", err
+	}
+	return "submitted", nil
 }
 
 func obey(ctx context.Context, job *lts.Job[action]) (string, error) {
@@ -195,6 +218,11 @@ func obey(ctx context.Context, job *lts.Job[action]) (string, error) {
 		job.Progress(0.5, "")
 	case "keyed":
 		return runKeyed(ctx, job)
+	case "overrides":
+		return submitOverrides(ctx, job)
+	case "edit":
+		limits := lts.TypeLimits{MaxRunning: cmp.Or(job.Payload.Count, lts.NoLimit), Paused: new(job.Payload.Count > 0)}
+		return "edited", client.SetTypeLimits(ctx, options.Group, text, limits)
 	case "batches":
 		return runBatches(ctx, job)
 	case "follow":
@@ -293,11 +321,18 @@ func main() {
 		job.SetResult(hex.EncodeToString(job.Payload))
 		return nil
 	})
-	lts.Define[action](options.Group, "obey").Handle(worker, func(ctx context.Context, job *lts.Job[action]) error {
-		result, err := obey(ctx, job)
-		job.SetResult(result)
-		return err
-	})
+	for _, each := range []lts.JobType[action]{
+		lts.Define[action](options.Group, "obey"),
+		retriedType(),
+		lts.Define[action](options.Group, "once", atMostOnce, lts.LimitKey("acme")),
+		lts.Define[action](options.Group, "limited").Limit(lts.TypeLimits{MaxRunning: 1, StartsPerSecond: 50}),
+	} {
+		each.Handle(worker, func(ctx context.Context, job *lts.Job[action]) error {
+			result, err := obey(ctx, job)
+			job.SetResult(result)
+			return err
+		})
+	}
 	lts.Define[action](options.Group, "count").Handle(worker, func(_ context.Context, job *lts.Job[action]) error {
 		job.SetResult("counted")
 		return nil

@@ -11,6 +11,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable, Iterator
+from datetime import timedelta
 from typing import Any, NoReturn
 
 from light_task_scheduler import (
@@ -88,9 +89,26 @@ def batches(task: Task, action: Any) -> str:
 
 
 def keyed(task: Task, action: Any) -> str:
-    held = {"as_job": True, "type": "obey", "payload_json": {"do": "hold"}, "limit_key": action["text"]}
-    task.run_parts("keyed", [{"name": f"keyed-{at}", **held} for at in range(action["count"])])
+    held = {"as_job": True, "type": "obey", "payload_json": {"do": "hold"}}
+    given = [{"name": f"keyed-{at}", "limit_key": key, **held} for at, key in enumerate(action["text"].split("\n"))]
+    task.run_parts("keyed", given, max_parallel=action["count"])
     return "ended"
+
+
+def overrides(task: Task, action: Any) -> str:
+    retried, once = add_ruled_jobs(App(client, options["group"])), {"on_worker_loss": "FAIL"}
+    retried.using(task_id="own-zero", retries=0, timeout="0s").submit("throw", "down", 1)
+    retried.using(task_id="own-once", fields=once).submit("throw", "down", 1)
+    retried.using(task_id="own-both", retries=2).using(fields=once).submit("throw", "down", 1)
+    retried.using(task_id="own-none").submit("throw", "down", 1)
+    failed = task.run_parts("own", [retried.using(retries=0).part("own-part", "throw", "down", 1)]).failed
+    return "submitted" if failed == 1 else "the part has not failed"
+
+
+def edit(task: Task, action: Any) -> str:
+    count = action["count"]
+    App(client, options["group"]).limits.set_type(action["text"], max_running=count or None, paused=count > 0)
+    return "edited"
 
 
 def period(task: Task, action: Any) -> str:
@@ -156,6 +174,8 @@ actions: dict[str, Callable[[Task, Any], object]] = {
     "signals": lambda task, action: ",".join(task.signals[name] for name in action["text"].split("\n")),
     "batches": batches,
     "keyed": keyed,
+    "overrides": overrides,
+    "edit": edit,
     "waits": waits,
     "follow": follow,
 }
@@ -176,6 +196,23 @@ async def obey(do: str, text: str | None = None, count: int = 0) -> str:
     return result or ""
 
 
+def obey_plainly(do: str, text: str | None = None, count: int = 0) -> str:
+    job: Any = current_job()
+    note("start", job)
+    result: Any = actions[do](job, {"text": text, "count": count})
+    note("done", job)
+    return result or ""
+
+
+def add_ruled_jobs(app: App) -> Any:
+    """Returns the job `retried`."""
+    app.job("once", limit_key="acme", fields={"on_worker_loss": "FAIL"})(obey_plainly)
+    app.job("limited", max_running=1, starts_per_second=50)(obey_plainly)
+    return app.job("retried", retries=2, retry_delay="1ms", timeout=timedelta(hours=1), fields={"max_lost": 5})(
+        obey_plainly
+    )
+
+
 def counted(count: int) -> str:
     job: Any = current_job()
     note("done", job)
@@ -185,6 +222,7 @@ def counted(count: int) -> str:
 async def serve(app: App) -> None:
     app.job("obey")(obey)
     app.job("count")(counted)
+    add_ruled_jobs(app)
     add_steps_job(app, options["effects"], note, is_async=True)
     worker = app.worker(threads=options["slots"], lease=options["lease"] / 1000, grace=options["grace"] / 1000)
     worker.runner("echo")(run)
@@ -244,6 +282,7 @@ else:
         settings["stop_wait"] = 15
     plain_app = App(client, options["group"])
     add_steps_job(plain_app, options["effects"], note, is_async=False)
+    add_ruled_jobs(plain_app)
     worker = plain_app.worker(**settings)
     worker.runner("echo")(run)
     worker.runner("obey")(run)

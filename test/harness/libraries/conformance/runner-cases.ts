@@ -171,7 +171,7 @@ export const runnerCases: readonly Case[] = [
     setup: { slots: 4 },
     play: async (stage) => {
       await stage.client.limits.setGroup({ node_group: stage.group, key_max_running: 1 });
-      await stage.submit('document', { do: 'keyed', text: 'acme', count: 2 }, { limit_key: 'acme' });
+      await stage.submit('document', { do: 'keyed', text: 'acme\nacme', count: 0 }, { limit_key: 'acme' });
       await stage.ticks('keyed-0', 5);
       expect(stage.count('start', 'keyed-1')).toBe(0);
       for (const part of ['keyed-0', 'keyed-1']) stage.release(part);

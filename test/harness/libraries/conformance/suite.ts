@@ -31,12 +31,16 @@
  *   Type `echo` returns its payload in lower-case hex.
  *   Type `count` [typed] is a typed job whose payload has the whole number `count`. It returns "counted".
  *   Type `steps` [durable] is a durable job, which `step-script.ts` specifies.
+ *   Three typed jobs act as `obey`, and declare rules or limits. `retried` has 2 retries after 1 ms, a timeout of 1 h and the
+ *   max_lost 5. `once` is at-most-once, and has the key "acme". `limited` has max_running 1 and 50 starts per second.
  *   Type `obey` has a JSON payload, and acts on its member `do`:
  *     return   returns `text`, or null if there is none
  *     throw    throws an ordinary error whose message is `text`, repeated `count` times
  *     crash    does the worst short of an exit: a panic, an Error of Java, a SystemExit
  *     hold     notes `tick` every 100 ms until the file EFFECTS.TASK_ID exists, then returns "released". When the library
  *              asks it to stop, it ends without `done`, in the usual way of the language
+ *     edit     sets max_running of the type `text` to `count` and pauses it, with the library. If `count` is 0, it removes
+ *              that limit and resumes the type. It returns "edited"
  *   and with the ability in brackets:
  *     fail     [outcomes] ends as FAILED with `text`, without a retry
  *     later    [outcomes] in attempt 1 asks for a retry after 1 ms; then returns "again"
@@ -54,8 +58,11 @@
  *     signals  [names] returns the values of the signals that the lines of `text` name, joined by commas
  *     batches  [batches] runs a batch for each line of `text`, with that name and one part `member-NUMBER`, from 0, that returns
  *              the name. It returns the results of all batches, one a line
- *     keyed    [batches] runs one batch of `count` parts `keyed-NUMBER`, from 0, that are jobs with the limit key `text` and `hold`.
- *              It returns "ended"
+ *     keyed    [batches] runs one batch with the max_parallel `count`, or none if that is 0. Each line of `text` is the limit key
+ *              of a part `keyed-NUMBER`, from 0, that is a job with `hold`. It returns "ended"
+ *     overrides  [batches] submits typed jobs of `retried` that throw: `own-zero` with 0 retries and the timeout 0, `own-once`
+ *              with at-most-once, `own-both` with that and 2 retries, and `own-none` without options. Then it runs such a part
+ *              `own-part` with 0 retries, accepts its failure, and returns "submitted"
  *     waits    [waits] submits `count` jobs of type `obey` to GROUP-idle with the worker's own client. They have the task ids
  *              TASK_ID-NUMBER, from 0, and return their NUMBER. It begins to wait for all at once, and goes on as `hold`, but
  *              before each tick submits a job of type `echo` to GROUP-idle, and appends the microseconds of that call as a
@@ -79,6 +86,7 @@ import { runnerCases } from './runner-cases.ts';
 import { olderRelease, Server } from './server.ts';
 import { Stage } from './stage.ts';
 import { transportCases } from './transport-cases.ts';
+import { typeCases } from './type-cases.ts';
 
 function applies({ needs = [], isLong, setup }: Case, { abilities, transport }: Library): boolean {
   if (isLong && sized(true, false)) return false;
@@ -86,7 +94,15 @@ function applies({ needs = [], isLong, setup }: Case, { abilities, transport }: 
   return needs.every((ability) => abilities.includes(ability));
 }
 
-const allCases = [...transportCases, ...faultCases, ...runnerCases, ...nameCases, ...followCases, ...durableCases];
+const allCases = [
+  ...transportCases,
+  ...faultCases,
+  ...runnerCases,
+  ...typeCases,
+  ...nameCases,
+  ...followCases,
+  ...durableCases,
+];
 
 /** Declares a test for each case that the library has the abilities for. */
 export function describeConformance(library: Library, table: readonly Case[] = allCases): void {

@@ -39,7 +39,7 @@ final class Batches {
     this.warn = warn;
     this.onWait = onWait;
     calls = new PartCalls(client, attempt, warn);
-    encoder = new PartEncoder(client, attempt.task, warn);
+    encoder = new PartEncoder(client, attempt.task);
     mapper = new Json(client.codec, true);
   }
 
@@ -92,12 +92,15 @@ final class Batches {
     private final List<Job> unsent = new ArrayList<>();
     private int unsentBytes;
     private long sentAt = Time.now();
+    /** The limit that the runner has given, which the JobTracker enforces. */
+    private final int givenLimit;
     private int maxParallel;
 
     Batch(String name, int size, int maxParallel) {
       this.name = name;
       this.size = size;
       this.maxParallel = maxParallel;
+      givenLimit = maxParallel;
       joinedIds = joined.computeIfAbsent(name, key -> ConcurrentHashMap.newKeySet());
     }
 
@@ -108,7 +111,7 @@ final class Batches {
         if (maxParallel == 0 && encoder.isElsewhere(part)) maxParallel = MAX_PARALLEL;
         types.add(JobType.nameOf(part.job.fields().getType()));
         if (maxParallel > 0 && room <= 0) room = waitForRoom();
-        add(encoder.encode(part, name, number));
+        add(encoder.encode(part, name, number, givenLimit));
         if (maxParallel > 0 && room == 1) flush();
       }
     }

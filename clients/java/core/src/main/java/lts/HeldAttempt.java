@@ -98,7 +98,6 @@ final class HeldAttempt {
     var outcome = Outcomes.of(ATTEMPT_OUTCOME_EXCEPTION, "the error of the runner cannot be described");
     try {
       outcome = Outcomes.perform(runner, job);
-      warnOfMissingRetries(outcome.getOutcome(), job);
     } finally {
       synchronized (this) {
         // The next attempt on this thread must not get the interrupt.
@@ -114,17 +113,6 @@ final class HeldAttempt {
       Log.write(Level.WARNING, this + " is left to another worker: " + job.payloadError.getMessage());
     else if (kind == ATTEMPT_OUTCOME_EXCEPTION || kind == ATTEMPT_OUTCOME_FAILED || kind == ATTEMPT_OUTCOME_INTERRUPTED)
       Log.write(Level.WARNING, this + " has not succeeded: " + end().getMessage());
-  }
-
-  private void warnOfMissingRetries(AttemptOutcome ofRunner, JobContext job) {
-    if (job.declaredRetries == 0 || task.getJob().getMaxRetryTimes() > 0) return;
-    AttemptOutcome kind;
-    synchronized (this) {
-      kind = stop == null || job.isDone ? ofRunner : stop.outcome;
-    }
-    if (kind == ATTEMPT_OUTCOME_EXCEPTION || kind == ATTEMPT_OUTCOME_LATER)
-      job.log(LogLevel.LOG_LEVEL_WARN, "this job has no retries, although its type declares " + job.declaredRetries
-          + "; to get them, make the job with job() of the JobType, or give it max_retry_times");
   }
 
   synchronized void stop(Stop reason) {

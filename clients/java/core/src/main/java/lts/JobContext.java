@@ -44,8 +44,6 @@ public final class JobContext {
   boolean isDone;
   /** Whether the runner has returned a plain result. */
   boolean hasReturned;
-  /** Retries that the {@link JobType} of the runner declares. */
-  volatile int declaredRetries;
   /** Whether {@link #markDone} was called. */
   volatile boolean isMarkedDone;
   /** The error with which {@link #argument} has refused the payload, or null. */

@@ -3,6 +3,7 @@ package lts;
 import java.util.function.Consumer;
 import lts.proto.GroupLimits;
 import lts.proto.KeyLimits;
+import lts.proto.TypeLimits;
 
 /** One limit for {@link LimitClient}. A limit that a call does not name keeps its value. */
 public final class JobLimit {
@@ -13,8 +14,16 @@ public final class JobLimit {
   private final Consumer<GroupLimits.Builder> ofGroup;
   /** Null for a limit that only groups have. */
   private final Consumer<KeyLimits.Builder> ofKey;
+  /** Null for a limit that types do not have. */
+  private final Consumer<TypeLimits.Builder> ofType;
 
   private JobLimit(String name, Consumer<GroupLimits.Builder> ofGroup, Consumer<KeyLimits.Builder> ofKey) {
+    this(name, ofGroup, ofKey, null);
+  }
+
+  private JobLimit(String name, Consumer<GroupLimits.Builder> ofGroup, Consumer<KeyLimits.Builder> ofKey,
+      Consumer<TypeLimits.Builder> ofType) {
+    this.ofType = ofType;
     this.name = name;
     this.ofGroup = ofGroup;
     this.ofKey = ofKey;
@@ -22,16 +31,18 @@ public final class JobLimit {
 
   /** Maximum number of jobs at a time, across all workers. */
   public static JobLimit maxRunning(int count) {
-    return new JobLimit("maxRunning", group -> group.setMaxRunning(count), key -> key.setMaxRunning(count));
+    return new JobLimit("maxRunning", group -> group.setMaxRunning(count), key -> key.setMaxRunning(count),
+        type -> type.setMaxRunning(count));
   }
 
   public static JobLimit startsPerSecond(double rate) {
-    return new JobLimit("startsPerSecond", group -> group.setStartsPerSecond(rate), key -> key.setStartsPerSecond(rate));
+    return new JobLimit("startsPerSecond", group -> group.setStartsPerSecond(rate), key -> key.setStartsPerSecond(rate),
+        type -> type.setStartsPerSecond(rate));
   }
 
   /** While it is true, jobs are accepted but do not start. */
   public static JobLimit paused(boolean isPaused) {
-    return new JobLimit("paused", group -> group.setPaused(isPaused), key -> key.setPaused(isPaused));
+    return new JobLimit("paused", group -> group.setPaused(isPaused), key -> key.setPaused(isPaused), type -> type.setPaused(isPaused));
   }
 
   /** Runs the jobs of a key one after the other. For a group, it applies to each of its keys. */
@@ -61,6 +72,11 @@ public final class JobLimit {
 
   void addTo(GroupLimits.Builder limits) {
     ofGroup.accept(limits);
+  }
+
+  void addTo(TypeLimits.Builder limits) {
+    if (ofType == null) throw new IllegalArgumentException(name + " is no limit of types; use maxRunning, startsPerSecond or paused");
+    ofType.accept(limits);
   }
 
   void addTo(KeyLimits.Builder limits) {

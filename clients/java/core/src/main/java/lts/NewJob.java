@@ -14,6 +14,7 @@ import java.util.function.Consumer;
 import lts.proto.BlockingStrategy;
 import lts.proto.CronDialect;
 import lts.proto.Job;
+import lts.proto.OnWorkerLoss;
 import lts.proto.RepeatMode;
 import lts.proto.RetryLaw;
 
@@ -28,8 +29,11 @@ public final class NewJob {
   private final Value value;
   /** The steps of a workflow, whose payloads are yet to be written. */
   private final List<JobStep> steps;
+  /** Whether the retries are those of the {@link JobType}, and no option of this job has given any. */
+  private final boolean hasTypeRetries;
 
-  private NewJob(Job job, Duration delay, Value value, List<JobStep> steps) {
+  private NewJob(Job job, Duration delay, Value value, List<JobStep> steps, boolean hasTypeRetries) {
+    this.hasTypeRetries = hasTypeRetries;
     this.steps = steps;
     this.job = job;
     this.delay = delay;
@@ -37,7 +41,7 @@ public final class NewJob {
   }
 
   public static NewJob of(String group, String type) {
-    return new NewJob(Job.newBuilder().setNodeGroup(group).setType(type).build(), null, null, List.of());
+    return new NewJob(Job.newBuilder().setNodeGroup(group).setType(type).build(), null, null, List.of(), false);
   }
 
   /** Returns a workflow in the {@link Client#withGroup group of the client}. Its result is that of its last step. */
@@ -47,7 +51,7 @@ public final class NewJob {
 
   public static NewJob workflow(String group, JobStep... steps) {
     if (steps.length == 0) throw new IllegalArgumentException("a workflow needs a step");
-    return new NewJob(Job.newBuilder().setNodeGroup(group).setType("lts.workflow").build(), null, null, List.of(steps));
+    return new NewJob(Job.newBuilder().setNodeGroup(group).setType("lts.workflow").build(), null, null, List.of(steps), false);
   }
 
   /** Returns a UUIDv7 for {@link #instanceId}. */
@@ -93,7 +97,7 @@ public final class NewJob {
       // A codec may know the value. Without one, the submit throws.
       fields.clearPayload();
     }
-    return new NewJob(fields.build(), delay, new Value(content, null), steps);
+    return new NewJob(fields.build(), delay, new Value(content, null), steps, hasTypeRetries);
   }
 
   /** Keeps the end of the job for a {@link Client#listen receiver} of this group. */
@@ -111,15 +115,15 @@ public final class NewJob {
   }
 
   public NewJob at(Instant start) {
-    return new NewJob(job.toBuilder().setTriggerTime(start.toEpochMilli()).build(), null, value, steps);
+    return new NewJob(job.toBuilder().setTriggerTime(start.toEpochMilli()).build(), null, value, steps, hasTypeRetries);
   }
 
   public NewJob delay(Duration fromSubmission) {
-    return new NewJob(job, fromSubmission, value, steps);
+    return new NewJob(job, fromSubmission, value, steps, hasTypeRetries);
   }
 
   public NewJob retries(int count) {
-    return with(fields -> fields.setMaxRetryTimes(count));
+    return new NewJob(job.toBuilder().setMaxRetryTimes(count).build(), delay, value, steps, false);
   }
 
   /** The same delay before each retry. Default: 30 s. */
@@ -216,11 +220,23 @@ public final class NewJob {
     });
   }
 
-  /** Sets any field of the contract. Its times and durations are milliseconds. */
+  /**
+   * Sets any field of the contract. Its times and durations are milliseconds. A job that is made at-most-once here loses the retries of
+   * its type.
+   */
   public NewJob with(Consumer<Job.Builder> change) {
     var fields = job.toBuilder();
     change.accept(fields);
-    return new NewJob(fields.build(), delay, fields.getPayload() == job.getPayload() ? value : null, steps);
+    var keepsTypeRetries = hasTypeRetries && fields.getMaxRetryTimes() == job.getMaxRetryTimes();
+    if (keepsTypeRetries && fields.getOnWorkerLoss() == OnWorkerLoss.ON_WORKER_LOSS_FAIL) {
+      // The change may have set the very values that the type has.
+      var own = job.toBuilder().clearMaxRetryTimes().clearOnWorkerLoss();
+      change.accept(own);
+      if (own.hasMaxRetryTimes()) keepsTypeRetries = false;
+      else if (own.getOnWorkerLoss() == OnWorkerLoss.ON_WORKER_LOSS_FAIL) fields.clearMaxRetryTimes();
+    }
+    var isSamePayload = fields.getPayload() == job.getPayload();
+    return new NewJob(fields.build(), delay, isSamePayload ? value : null, steps, keepsTypeRetries && fields.hasMaxRetryTimes());
   }
 
   @Override
@@ -247,7 +263,8 @@ public final class NewJob {
   }
 
   NewJob typed(Object content, Class<?> type) {
-    return new NewJob(job.toBuilder().clearPayload().setContentType("application/json").build(), delay, new Value(content, type), steps);
+    var fields = job.toBuilder().clearPayload().setContentType("application/json");
+    return new NewJob(fields.build(), delay, new Value(content, type), steps, job.hasMaxRetryTimes());
   }
 
   /** Returns the job with its final payload. {@code codec} may be null. */
@@ -255,7 +272,7 @@ public final class NewJob {
     if (!steps.isEmpty()) {
       var fields = job.toBuilder();
       steps.forEach(step -> fields.getWorkflowBuilder().addSteps(step.written(codec)));
-      return new NewJob(fields.build(), delay, value, List.of()).written(codec);
+      return new NewJob(fields.build(), delay, value, List.of(), hasTypeRetries).written(codec);
     }
     if (value == null || codec == null && !job.getPayload().isEmpty()) return this;
     if (value.type == null) return payload(new Json(codec, false).write(value.content, "payload"));

@@ -1,8 +1,6 @@
 package lts;
 
-import java.util.function.Consumer;
 import lts.proto.Job;
-import lts.proto.OnWorkerLoss;
 import lts.proto.Task;
 
 /** Makes the stored job of a part. The JobTracker adds what it inherits: root run, period and repeated run. */
@@ -12,13 +10,10 @@ final class PartEncoder {
 
   private final Client client;
   private final Task task;
-  private final Consumer<String> warn;
-  private boolean hasWarnedOfLoss;
 
-  PartEncoder(Client client, Task task, Consumer<String> warn) {
+  PartEncoder(Client client, Task task) {
     this.client = client;
     this.task = task;
-    this.warn = warn;
   }
 
   /** Whether the part runs in another group than its run. */
@@ -27,11 +22,10 @@ final class PartEncoder {
     return !group.isEmpty() && !client.namespace.full(group).equals(task.getJob().getNodeGroup());
   }
 
-  /** {@code batchNumber} counts the batches of the attempt from 1. */
-  synchronized Job encode(JobPart part, String batch, int batchNumber) {
+  /** {@code batchNumber} counts the batches of the attempt from 1. {@code maxParallel} is 0 without a limit. */
+  Job encode(JobPart part, String batch, int batchNumber, int maxParallel) {
     var run = task.getJob();
     var job = part.job.inner(client.codec).toBuilder();
-    warnOfWorkerLoss(job);
     var stored = isElsewhere(part) ? proxyOf(job) : job;
     stored.setTaskId(part.name()).setNodeGroup(run.getNodeGroup());
     stored.setTraceParent(run.getTraceParent()).setTraceState(run.getTraceState());
@@ -41,6 +35,7 @@ final class PartEncoder {
         .setWaitNumber(batchNumber)
         .setOrigin("batch:" + batch)
         .setStep(true);
+    if (maxParallel > 0) stored.getParentBuilder().setMaxParallel(maxParallel);
     return stored.build();
   }
 
@@ -48,12 +43,5 @@ final class PartEncoder {
     var proxy = Job.newBuilder().setType("lts.workflow");
     proxy.getWorkflowBuilder().addStepsBuilder().setName(PROXY_STEP).setJob(job);
     return proxy;
-  }
-
-  private void warnOfWorkerLoss(Job.Builder job) {
-    var isAtMostOnce = task.getJob().getOnWorkerLoss() == OnWorkerLoss.ON_WORKER_LOSS_FAIL;
-    if (hasWarnedOfLoss || !isAtMostOnce || job.getOnWorkerLoss() != OnWorkerLoss.ON_WORKER_LOSS_UNSPECIFIED) return;
-    hasWarnedOfLoss = true;
-    warn.accept("on_worker_loss FAIL of a run does not apply to its parts; give each part FAIL or REQUEUE");
   }
 }

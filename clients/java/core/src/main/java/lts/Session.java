@@ -163,6 +163,14 @@ final class Session {
     return all.stream().filter(type -> !unwanted.contains(type)).toList();
   }
 
+  /** A poll may declare only the types that it asks for. */
+  private TakeTasksRequest.Builder pollFor(List<String> types) {
+    var poll = settings.poll().toBuilder();
+    if (types.size() == poll.getTypesCount()) return poll;
+    var rules = settings.poll().getTypeRulesList().stream().filter(each -> types.contains(each.getType())).toList();
+    return poll.clearTypes().addAllTypes(types).clearTypeRules().addAllTypeRules(rules);
+  }
+
   /** Frees the slot of an attempt, and tells the tracker at once: under a limit of the group, its parts need its place. */
   private void onWait(HeldAttempt attempt) {
     wake();
@@ -185,8 +193,7 @@ final class Session {
       var types = wantedTypes();
       // The other types may soon be wanted again.
       long waitMs = types.size() < settings.poll().getTypesCount() ? longestWaitMs / 10 : longestWaitMs;
-      if (count > 0 && !types.isEmpty())
-        request.setPoll(settings.poll().toBuilder().clearTypes().addAllTypes(types).setMaxTasks(count).setWait(waitMs));
+      if (count > 0 && !types.isEmpty()) request.setPoll(pollFor(types).setMaxTasks(count).setWait(waitMs));
       else if (ends.isEmpty()) return List.of();
       long dueAt = Time.now() + waitMs;
       var reply = exchange.call(request, timeoutMs);

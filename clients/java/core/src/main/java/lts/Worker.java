@@ -13,6 +13,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import lts.proto.TakeTasksRequest;
+import lts.proto.TypeRules;
 
 /** Runs the jobs of one group on a pool of threads, and extends their leases meanwhile. It can be started once. */
 public final class Worker implements AutoCloseable {
@@ -45,11 +46,7 @@ public final class Worker implements AutoCloseable {
     var group = client.namespace.full(type.template.fields().getNodeGroup());
     if (!group.isEmpty() && !group.equals(poll.getNodeGroup()))
       throw new IllegalArgumentException("the type " + name + " is of group " + group + ", but the worker of " + poll.getNodeGroup());
-    if (runners.containsKey(name)) throw new IllegalArgumentException("the type " + name + " has a runner already");
-    return set(() -> runners.put(name, job -> {
-      job.declaredRetries = type.template.fields().getMaxRetryTimes();
-      return handler.run((T) job.argument(type.payloadClass, type.removed), job);
-    }));
+    return add(type.rules(), job -> handler.run((T) job.argument(type.payloadClass, type.removed), job));
   }
 
   /** Registers the code of a typed job without a result. */
@@ -176,6 +173,15 @@ public final class Worker implements AutoCloseable {
   public void close() {
     var ended = stop();
     if (JobContext.current().isEmpty()) ended.join();
+  }
+
+  Worker add(TypeRules rules, Runner runner) {
+    var name = rules.getType();
+    if (runners.containsKey(name)) throw new IllegalArgumentException("the type " + name + " has a runner already");
+    return set(() -> {
+      runners.put(name, runner);
+      poll.addTypeRules(rules);
+    });
   }
 
   void takeDurableRuns() {

@@ -9,6 +9,7 @@ import java.lang.annotation.Target;
 /**
  * Makes a method of a bean the runner of a job type. It may take a payload and a {@link lts.JobContext}. A return is a
  * success; after the worker's interrupt, only with {@link lts.JobContext#markDone}. A returned future is awaited.
+ * The worker declares the rules and limits of the {@link lts.JobType} of that name, which is a bean or a constant of the application.
  * Texts may have placeholders.
  */
 @Documented

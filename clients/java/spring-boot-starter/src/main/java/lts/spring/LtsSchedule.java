@@ -33,16 +33,17 @@ public @interface LtsSchedule {
   /** Time zone. Default: that of the JVM. */
   String zone() default "";
 
-  int retries() default 0;
+  /** Default: those of the {@link lts.JobType}, else none. */
+  int retries() default -1;
 
-  /** Delay before the first retry, such as "10s". It doubles for each further one. Default: 30 s before each. */
+  /** Delay before the first retry, such as "10s". It doubles for each further one. Default: as for the type, else 30 s before each. */
   String backoff() default "";
 
   /** Longest delay of {@link #backoff}. Default: one hour. */
   String maxBackoff() default "";
 
-  /** Time limit of each attempt, such as "10m". Default: none. */
-  String timeout() default "0s";
+  /** Time limit of each attempt, such as "10m". "0s" means none. Default: that of the type, else none. */
+  String timeout() default "";
 
   /** Number of shards of each run. Default: none. */
   int shards() default 0;

@@ -2,13 +2,16 @@ package lts.spring;
 
 import java.lang.reflect.Method;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import lts.JobType;
+import lts.Client;
+import lts.Declarations;
 import lts.Runner;
 import lts.Worker;
+import lts.proto.TypeRules;
 import org.slf4j.LoggerFactory;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedProxyUtils;
@@ -22,8 +25,10 @@ import org.springframework.util.ReflectionUtils;
 final class RunnerTable {
   /** Methods by their type, and then by their task id, which may be empty. */
   private final Map<String, Map<String, RunnerMethod>> byType = new TreeMap<>();
+  private final Map<String, TypeRules> rules = new HashMap<>();
 
-  RunnerTable(ConfigurableApplicationContext context) {
+  RunnerTable(ConfigurableApplicationContext context, Client client, String group) {
+    var runnerClasses = new LinkedHashSet<Class<?>>();
     var beans = context.getBeanFactory();
     for (var name : beans.getBeanNamesForType(Object.class)) {
       if (ScopedProxyUtils.isScopedTarget(name)) continue;
@@ -31,8 +36,13 @@ final class RunnerTable {
       var beanClass = AutoProxyUtils.determineTargetClass(beans, beans.containsBean(scoped) ? scoped : name);
       // Spring's own beans are many, and their methods may name classes that are absent.
       if (beanClass == null || beanClass.getName().startsWith("org.springframework.")) continue;
-      for (var method : annotatedMethods(beanClass)) add(new RunnerMethod(context, name, beanClass, method));
+      for (var method : annotatedMethods(beanClass)) {
+        add(new RunnerMethod(context, name, beanClass, method));
+        runnerClasses.add(beanClass);
+      }
     }
+    var types = new JobTypes(context, client, group, runnerClasses);
+    for (var type : byType.keySet()) rules.put(type, types.rulesOf(type));
   }
 
   List<RunnerMethod> methods() {
@@ -43,7 +53,7 @@ final class RunnerTable {
     if (methods().stream().anyMatch(method -> method.takesShards)) worker.shards();
     var runners = new HashMap<RunnerMethod, Runner>();
     for (var method : methods()) runners.put(method, method.runnerIn(worker));
-    byType.forEach((type, byTask) -> worker.runner(JobType.of(type, Void.class), (none, job) -> {
+    byType.forEach((type, byTask) -> Declarations.addRunner(worker, rules.get(type), job -> {
       var fields = job.task().getJob();
       var taskId = fields.hasShard() ? fields.getRootRun().getTaskId() : fields.getTaskId();
       var method = byTask.getOrDefault(taskId, byTask.get(""));

@@ -32,8 +32,9 @@ final class ScheduledJob {
     Assert.isTrue(times.size() == 1, "give either cron or fixedDelay");
     if (times.get(0).equals("-")) return Optional.empty();
     var job = NewJob.of(group, method.type).taskId(method.taskId.isEmpty() ? method.type : method.taskId);
-    job = job.retries(schedule.retries()).executionTimeout(duration(schedule.timeout())).overlap(schedule.overlap());
-    job = job.title(text(schedule.title())).payload(text(schedule.payload()));
+    if (schedule.retries() != -1) job = job.retries(schedule.retries());
+    if (!text(schedule.timeout()).isEmpty()) job = job.executionTimeout(duration(schedule.timeout()));
+    job = job.overlap(schedule.overlap()).title(text(schedule.title())).payload(text(schedule.payload()));
     return Optional.of(withTimes(withShards(withBackoff(job))));
   }
 

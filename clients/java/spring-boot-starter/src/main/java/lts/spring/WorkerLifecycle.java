@@ -42,7 +42,7 @@ final class WorkerLifecycle implements SmartLifecycle, SmartInitializingSingleto
   /** Checks the annotations also if the worker is disabled, so that the application's tests find their faults. */
   @Override
   public void afterSingletonsInstantiated() {
-    runners = new RunnerTable(context);
+    runners = new RunnerTable(context, client, settings.group());
     schedules = new DeclaredSchedules(client, settings, context.getEnvironment(), runners.methods());
   }
 
