@@ -259,7 +259,7 @@ export class Dispatcher {
   }
 
   /**
-   * Returns the number of ready jobs after which a new job of this type gets the next free slot. Undefined if a job that
+   * Estimates the number of ready jobs after which a new job of this type gets the next free slot. Undefined if a job that
    * cannot start may stand before those that can, so that `reserve` refuses them while slots are free.
    */
   placeInLine(group: GroupQueue, type: string): number | undefined {
@@ -270,7 +270,8 @@ export class Dispatcher {
     const ahead = readyAhead(group, workers);
     if (ahead === 0) return 0;
     const isPlaced = (demand: string): boolean => ruleFor(readDemand(demand).policy) !== undefined;
-    return workers.selective || some(group.ready.demands, isPlaced) ? undefined : ahead;
+    if (workers.areSelective || some(group.ready.demands, isPlaced)) return undefined;
+    return workers.isHeld === undefined ? ahead : ahead - group.types.lastBacklog;
   }
 
   #reserveSlot(group: GroupQueue, workers: GroupWorkers, job: StartingRun, bytes: number): Reservation | undefined {
@@ -366,9 +367,11 @@ export class Dispatcher {
 }
 
 /** Counts the ready rows that a new job must not pass. It may pass them all if each waits for the limit of its type. */
-function readyAhead({ ready, readyCount, refilling }: GroupQueue, { isHeld }: GroupWorkers): number {
-  const areHeld = isHeld !== undefined && !refilling && ready.hasOnly((demand) => isHeld(readDemand(demand).type));
-  return areHeld ? 0 : readyCount - ready.parked.size;
+function readyAhead({ ready, readyCount, refilling, types }: GroupQueue, { isHeld }: GroupWorkers): number {
+  const count = readyCount - ready.parked.size;
+  if (isHeld === undefined || refilling || !ready.hasOnly((demand) => isHeld(readDemand(demand).type))) return count;
+  types.lastBacklog = count;
+  return 0;
 }
 
 /** Takes a part that has found a place in its batch, and can start now. */

@@ -50,7 +50,8 @@ export class GroupWorkers {
   declared: DeclaredTypes = new Map();
   /** Says whether a type is at its limit, and so has no free worker. Undefined if no type has a limit. */
   isHeld: ((type: string) => boolean) | undefined;
-  #selective = false;
+  /** Whether some worker runs only certain types. */
+  areSelective = false;
   /** Whether some workers run types that others do not. Then one may be free while the first jobs wait for others. */
   differ = false;
 
@@ -61,7 +62,7 @@ export class GroupWorkers {
 
   /** Whether the type of a job decides if a free worker can start it. */
   get selective(): boolean {
-    return this.#selective || this.isHeld !== undefined;
+    return this.areSelective || this.isHeld !== undefined;
   }
 
   add(worker: Worker): void {
@@ -87,11 +88,11 @@ export class GroupWorkers {
     this.usage.resources.changed(this.#order);
     this.separation.changed();
     this.declared = joinDeclarations(this.#order);
-    this.#selective = this.#order.some((worker) => !worker.runsEveryType);
+    this.areSelective = this.#order.some((worker) => !worker.runsEveryType);
     const types = this.#order[0]?.types ?? new Set<string>();
     this.differ = this.#order.some(
       (worker) =>
-        (this.#selective && worker.runsEveryType) ||
+        (this.areSelective && worker.runsEveryType) ||
         worker.types.size !== types.size ||
         [...worker.types].some((type) => !types.has(type)),
     );
@@ -281,7 +282,7 @@ export class GroupWorkers {
     const inTurn = [...this.#order.slice(this.#next), ...this.#order.slice(0, this.#next)];
     if (rule.unreadBy) inTurn.push(...this.departed);
     const able =
-      this.selective || rule.unreadBy || rule.unknownMembers
+      this.areSelective || rule.unreadBy || rule.unknownMembers
         ? inTurn.filter((worker) => worker.runs(type, rule))
         : inTurn;
     return chooseWorker(rule, able, this.usage, allows);
@@ -292,7 +293,7 @@ export class GroupWorkers {
     for (let step = 0; step < count; step++) {
       const index = (this.#next + step) % count;
       const worker = this.#order[index] as Worker;
-      if (worker.credits > 0 && (!this.selective || type === '' || worker.runs(type)) && allows?.(worker) !== false)
+      if (worker.credits > 0 && (!this.areSelective || type === '' || worker.runs(type)) && allows?.(worker) !== false)
         return { worker, index };
     }
     return undefined;

@@ -11,6 +11,8 @@ type Declarations = ReadonlyMap<string, { limits: TypeLimits }>;
 export class TypeGates {
   /** The gates of the types that have a limit now. */
   readonly limited = new Map<string, StartGate>();
+  /** Number of ready rows when last all of them waited for the limits of their types. Only for estimates. */
+  lastBacklog = 0;
   /** All gates. One outlasts its workers, so that a deployment neither restarts nor refills its rate. */
   readonly #gates = new Map<string, StartGate>();
   /** Attempts of each type that run or are being started, without those that only wait for their parts. */
@@ -30,6 +32,7 @@ export class TypeGates {
     [this.#declared, this.#groupLimits] = [declared, groupLimits];
     const edits = new Map(groupLimits.types);
     this.limited.clear();
+    this.lastBacklog = 0;
     for (const type of new Set([...declared.keys(), ...edits.keys()])) {
       const [edit, ofCode] = [edits.get(type), declared.get(type)?.limits];
       const running = edit?.maxRunning ?? ofCode?.maxRunning;
