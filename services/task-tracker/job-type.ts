@@ -151,19 +151,22 @@ export function jobType(definition: Definition): JobType<unknown> {
       const fields = namingPart(name, () => fieldsOf(definition, payloads, payload, false));
       return { ...stepJobOf({ ...defaults, ...fields, type }, options), name, as_job: true };
     },
-    runner: (run) => ({
-      [type]: marked(
-        async (context) => {
-          const returned = run(await payloadOf(reader, context), context);
-          return results ? storedResult(results, returned, context) : returned;
-        },
-        { rules },
-      ),
-    }),
+    runner: (run) => ({ [type]: marked(typedRunner(reader, results, run), { rules }) }),
     onFailure: (run, options = {}) => ({
       [`${type}.failed`]: marked(failureRunner(reader, run, options), { handles: type }),
     }),
     failureHandler: failureHandlerOf(type, defaults),
+  };
+}
+
+function typedRunner(
+  reader: PayloadReader<unknown>,
+  results: Checker<unknown> | undefined,
+  run: (payload: unknown, context: RunnerContext) => unknown,
+): Runner {
+  return async (context) => {
+    const returned = run(await payloadOf(reader, context), context);
+    return results ? storedResult(results, returned, context) : returned;
   };
 }
 

@@ -198,18 +198,9 @@ export class TaskTracker {
     }));
     this.#testWatch = clock.test?.watch(() => pool.busy());
     const links = { claims: claims.shared, directLog: directLogOf(this.#log), access: this.#access };
-    this.#thread = open(
-      {
-        ...settings,
-        ...links,
-        tags,
-        incarnation: this.incarnation,
-        types: table.types,
-        typeRules: typeRulesOf(runners),
-        version,
-      },
-      { take: (message) => this.#take(message), died: (error) => this.#died(error) },
-    );
+    const offer = { tags, types: table.types, typeRules: typeRulesOf(runners), incarnation: this.incarnation, version };
+    const listener = { take: this.#take.bind(this), died: this.#died.bind(this) };
+    this.#thread = open({ ...settings, ...links, ...offer }, listener);
     await this.#started.promise;
   }
 

@@ -1,6 +1,6 @@
 import type { GroupLimits } from './group-limits.ts';
 import type { RetryLaw } from '../../../shared/job/ends/retry-delay.ts';
-import type { JobRules } from '../../../shared/job/type-rules.ts';
+import type { JobRules } from '../../../shared/job/rules/type-rules.ts';
 import type { KeyLimits } from './key-store.ts';
 import type { PlacementRule } from './placement-rule.ts';
 import type { Marks } from './run-marks.ts';

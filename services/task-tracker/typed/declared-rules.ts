@@ -2,7 +2,7 @@
 import type { TypeRules } from '../../../shared/grpc/generated/lts/v1/TypeRules.ts';
 import { message } from '../../../shared/job/field-checks.ts';
 import { typeLimitChecks } from '../../../shared/job/limit-fields.ts';
-import { type RuleFields, rulesIn } from '../../../shared/job/run-rules.ts';
+import { type RuleFields, rulesIn } from '../../../shared/job/rules/run-rules.ts';
 import type { Runners } from '../run/runner.ts';
 import { type Origin, originKey } from './idle-runners.ts';
 

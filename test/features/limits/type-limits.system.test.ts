@@ -1,6 +1,6 @@
 // System parts: postgres.
 import { describe, expect, it } from 'vitest';
-import type { JobPart, Runners } from '../../../services/task-tracker/index.ts';
+import type { JobPart, Runner, Runners } from '../../../services/task-tracker/index.ts';
 import { jobType, type JobTypeLimits } from '../../../services/task-tracker/job-type.ts';
 import type { Host, PlayedWorker, Stage } from '../../harness/played/stage.ts';
 import { stageOn, storeNames } from '../../harness/played/stage-on.ts';
@@ -19,7 +19,7 @@ class Shop {
     this.stage = stage;
   }
 
-  startWorker(limits?: JobTypeLimits, more: Runners = {}): Promise<PlayedWorker> {
+  startWorker(limits?: JobTypeLimits, more: Record<string, Runner> = {}): Promise<PlayedWorker> {
     const runnersOf = (host: Host): Runners => ({
       ...jobType({ type: 'bank', node_group, limits }).runner(async (_, { job }) => {
         this.calls.push({ name: job.taskId, at: this.stage.clock.now(), running: ++this.#running });
@@ -102,7 +102,7 @@ describe.each(storeNames)('on %s', (store) => {
   });
 });
 
-it('a rate spaces the starts of its type, and neither delays another type nor raises a problem', async () => {
+it('a rate spaces the starts of its type, and does not delay another type', async () => {
   const shop = new Shop(await stageOn('SQLite'));
   const { stage, calls } = shop;
   await shop.startWorker({ starts_per_second: 0.5 });

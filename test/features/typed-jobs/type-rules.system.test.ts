@@ -1,6 +1,6 @@
 // System parts: postgres.
 import { describe, expect, it } from 'vitest';
-import type { JobPart, NamedPart, Runner } from '../../../services/task-tracker/index.ts';
+import { durable, type JobPart, type NamedPart, type Runner } from '../../../services/task-tracker/index.ts';
 import { jobType } from '../../../services/task-tracker/job-type.ts';
 import type { JobInput, NewJob } from '../../../shared/job/new-job.ts';
 import type { Host, Stage } from '../../harness/played/stage.ts';
@@ -180,4 +180,32 @@ it('a job without the key of its type is refused only where keys have limits', a
   await lts.client.submit(sync.job('acme', { task_id: 'opted-out', limit_key: '' }));
   await lts.advance('1s');
   expect(done.toSorted()).toEqual(['keyed', 'opted-out', 'unlimited']);
+});
+
+it('each shard gets the timeout of its type, and their run does not', async () => {
+  const stage = await stageOn('SQLite');
+  const ends: string[] = [];
+  const sweep = jobType({ type: 'sweep', node_group, execution_timeout: '30s' });
+  await stage.startWorker(node_group, (host) => ({
+    workThreads: 1,
+    runners: sweep.runner(async (_, { shard, signal }) => {
+      await host.spend(shard.index === 2 ? 40_000 : 20_000);
+      ends.push(signal.aborted ? 'timed out' : 'done');
+    }),
+  }));
+  await stage.during(stage.client.submit({ node_group, type: 'sweep', task_id: 'sweep', sharding: { count: 4 } }));
+  await stage.advance(hourMs);
+  expect(ends).toEqual(['done', 'done', 'timed out', 'done']);
+});
+
+it('a durable step of a type that is at-most-once gets no tries of its own', async () => {
+  let tries = 0;
+  const pay = jobType({ type: 'pay', node_group, on_worker_loss: 'FAIL' });
+  const runners = pay.runner(
+    durable((_, { step }) => step('transfer', () => Promise.reject(new Error(`try ${++tries}`)))),
+  );
+  const lts = await played({ workers: { shop: runners } });
+  await lts.client.submit({ node_group, type: 'pay', task_id: 'pay' });
+  await lts.advance('1h');
+  expect(tries).toBe(1);
 });

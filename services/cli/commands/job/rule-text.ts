@@ -1,7 +1,7 @@
 import type { Instance__Output } from '../../../../shared/grpc/generated/lts/v1/Instance.ts';
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
 import { retryLawOf } from '../../../../shared/job/ends/retry-delay.ts';
-import { type RuleName, ruleNames, sourceOfRule, withRulesInForce } from '../../../../shared/job/run-rules.ts';
+import { type RuleName, ruleNames, sourceOfRule, withRulesInForce } from '../../../../shared/job/rules/run-rules.ts';
 import { formatDuration } from '../../../../shared/time/duration.ts';
 
 const labels: Record<RuleName, string> = {

@@ -1,6 +1,7 @@
 import type { ValuesOf } from '../../../../shared/config/settings.ts';
 import { LtsError } from '../../../../shared/errors/lts-error.ts';
 import type { GroupLimits } from '../../../../shared/grpc/generated/lts/v1/GroupLimits.ts';
+import { givenFields } from '../../../../shared/job/given-fields.ts';
 import { typeLimitChecks } from '../../../../shared/job/limit-fields.ts';
 import { inNamespace } from '../../../../shared/namespace/names.ts';
 import type { ClientHandler } from '../../command.ts';
@@ -43,7 +44,7 @@ export const limitQueue: ClientHandler<ValuesOf<typeof queueLimitOptions>> = asy
 export function printLimits(output: Output, group: string, all: AllLimits & { warning?: string }): void {
   if (all.warning) output.message(`warning: ${all.warning}`);
   const { limits: held, declared_limits: declared } = all;
-  output.data({ ...held, ...(Object.keys(declared).length > 0 && { declared_limits: declared }) }, () =>
+  output.data(givenFields({ ...held, declared_limits: declared }), () =>
     formatRecord([
       ['group', group],
       ['paused', held?.paused === true ? 'yes' : ''],

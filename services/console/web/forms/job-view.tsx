@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import type { RunWithRules } from '../../../../shared/job/run-rules.ts';
+import type { RunWithRules } from '../../../../shared/job/rules/run-rules.ts';
 import type { Step } from '../../../../shared/grpc/generated/lts/v1/Step.ts';
 import { errorText } from '../components/dialog.tsx';
 import { notify } from '../components/notice.tsx';

@@ -1,4 +1,9 @@
-import { type RuleName, type RunWithRules, sourceOfRule, withRulesInForce } from '../../../../shared/job/run-rules.ts';
+import {
+  type RuleName,
+  type RunWithRules,
+  sourceOfRule,
+  withRulesInForce,
+} from '../../../../shared/job/rules/run-rules.ts';
 import { formatCount, formatDuration, formatShare, formatTime } from '../format.ts';
 import { type Job, num } from '../state/calls.ts';
 import { policyTexts } from '../texts/policies/policy-texts.ts';

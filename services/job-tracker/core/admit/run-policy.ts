@@ -1,7 +1,7 @@
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
 import { retryLawOf } from '../../../../shared/job/ends/retry-delay.ts';
 import { keyDepthOf } from '../../../../shared/workflow/passed-root.ts';
-import { defaultMaxLost, openRulesOf, withTypeRules } from '../../store/open-rules.ts';
+import { defaultMaxLost, openRulesOf, withTypeRules } from '../../store/common/open-rules.ts';
 import type { RunPolicy } from '../../store/queue-rows.ts';
 import { placementOf } from './placement-of.ts';
 import { counterOf, storedKeyOf } from '../../store/key-store.ts';

@@ -4,8 +4,8 @@ import { refuse, texts } from '../../../../shared/job/field-checks.ts';
 import { givenFields } from '../../../../shared/job/given-fields.ts';
 import { jobFields } from '../../../../shared/job/job-fields.ts';
 import { typeLimitChecks } from '../../../../shared/job/limit-fields.ts';
-import { ruleNames, rulesIn, setsRule } from '../../../../shared/job/run-rules.ts';
-import type { JobRules } from '../../../../shared/job/type-rules.ts';
+import { ruleNames, rulesIn, setsRule } from '../../../../shared/job/rules/run-rules.ts';
+import type { JobRules } from '../../../../shared/job/rules/type-rules.ts';
 import type { TypeLimits } from '../../store/group-limits.ts';
 
 /** What one worker, or all workers of a group, declare for a type. */

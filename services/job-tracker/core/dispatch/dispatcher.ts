@@ -4,7 +4,7 @@ import type { FollowCommits } from '../queue/follow-commits.ts';
 import { riskOf } from '../queue/loss-risk.ts';
 import { loadPlaces } from '../queue/part-pages.ts';
 import type { StartGate } from '../queue/start-gate.ts';
-import { withTypeRules } from '../../store/open-rules.ts';
+import { withTypeRules } from '../../store/common/open-rules.ts';
 import type { WithStatus } from '../../store/status-store.ts';
 import { busyOf, type Execution, type GroupQueue, type OwnedGroups } from '../queue/owned-groups.ts';
 import type { ReadyRow, RunPolicy } from '../../store/queue-rows.ts';

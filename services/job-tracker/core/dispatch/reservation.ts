@@ -1,6 +1,6 @@
 import type { GroupQueue } from '../queue/owned-groups.ts';
 import type { StartGate } from '../queue/start-gate.ts';
-import { withTypeRules } from '../../store/open-rules.ts';
+import { withTypeRules } from '../../store/common/open-rules.ts';
 import type { RunPolicy, WorkerIdentity } from '../../store/queue-rows.ts';
 import type { Taken } from './group-workers.ts';
 import type { Worker } from './worker.ts';

@@ -4,7 +4,7 @@ import type { Clock } from '../../../../shared/time/clock.ts';
 import { withoutMarkLines } from '../../../../shared/workflow/replay-mark.ts';
 import type { CommitPipeline } from '../queue/commit-pipeline.ts';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.ts';
-import { type FilledRules, filledFields } from '../../store/open-rules.ts';
+import { type FilledRules, filledFields } from '../../store/common/open-rules.ts';
 import type { RunState } from '../../store/run-state-store.ts';
 import type { WithStatus } from '../../store/status-store.ts';
 import { keptEndingFor } from './kept-ending.ts';

@@ -353,6 +353,8 @@ export class WorkerDirectory {
     this.#awaitReturn(worker);
     this.#remove(worker);
     for (const execution of left) if (!execution.finishing) this.#events.unstarted(execution);
+    // The limits that it has declared end with it.
+    if (worker.declared.size > 0) this.#events.slotsChanged(worker.group);
   }
 
   #losePredecessors(worker: Worker, listed: Map<string, { attempt: number; finished: boolean }>): void {

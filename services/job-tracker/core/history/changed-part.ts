@@ -3,7 +3,7 @@ import { hasSavedSteps, readJournal } from '../../../../shared/workflow/journal.
 import { withRepeated, withReruns } from '../../store/find-runs.ts';
 import { findPart } from '../queue/find-part.ts';
 import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
-import { jobWithRules } from '../../store/open-rules.ts';
+import { jobWithRules } from '../../store/common/open-rules.ts';
 
 /**
  * Checks a part that a rerun adds under the same name with other content, so that it starts over. Returns a warning if it

@@ -4,7 +4,7 @@
  */
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
 import { numberForm } from '../../../../shared/workflow/part-id.ts';
-import { isAtMostOnce } from '../../store/open-rules.ts';
+import { isAtMostOnce } from '../../store/common/open-rules.ts';
 import type { AttemptRow, InstanceRow, WithStatus } from '../../store/status-store.ts';
 import { partPages } from '../queue/part-pages.ts';
 

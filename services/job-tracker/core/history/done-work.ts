@@ -9,7 +9,7 @@ import { rerunIdOf } from '../../store/rerun-id.ts';
 import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 import { isCut, mayHaveCutHook } from './cut-hooks.ts';
 import { hasParts, partPages } from '../queue/part-pages.ts';
-import { jobWithRules } from '../../store/open-rules.ts';
+import { jobWithRules } from '../../store/common/open-rules.ts';
 
 export type ObstacleStore = WithStatus<
   'findInstance' | 'listByIds' | 'findJobs' | 'listAttempts' | 'findStates' | 'listPartOutlines' | 'listChunks'

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../../../shared/time/clock.ts';
 import { type GroupLimits, pausedLimit, type TypeLimits } from '../../store/group-limits.ts';
 import { type ReachedLimit, StartGate } from './start-gate.ts';
@@ -41,7 +42,9 @@ export class TypeGates {
       if (maxRunning === undefined && startsPerSecond === undefined) continue;
       const isNew = !this.#gates.has(type);
       const gate = this.#gates.getOrInsertComputed(type, () => new StartGate());
-      gate.set({ maxRunning, startsPerSecond, burstMs: groupLimits.burstMs }, isNew ? this.#unusedSince : undefined);
+      const limits = { maxRunning, startsPerSecond, burstMs: groupLimits.burstMs };
+      // A change stops the timer of the gate.
+      if (!isDeepStrictEqual(limits, gate.limits)) gate.set(limits, isNew ? this.#unusedSince : undefined);
       this.limited.set(type, gate);
     }
   }

@@ -1,6 +1,6 @@
 /** Serves PutSchedule: makes one schedule without an owner exist as given. It writes no entry of the catalog. */
 import { LtsError } from '../../../../shared/errors/lts-error.ts';
-import { jobOfSchedule } from '../../store/open-rules.ts';
+import { jobOfSchedule } from '../../store/common/open-rules.ts';
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
 import type { ReplyOf } from '../../../../shared/grpc/methods.ts';
 import { withEveryIndex } from '../../../../shared/job/new-input/every-index.ts';

@@ -25,7 +25,7 @@ import { page } from '../../store/page.ts';
 import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 import { markRun } from './journals.ts';
 import { type RunStateDeps, saveCheckpoint } from '../waiting/run-state.ts';
-import { jobWithRules } from '../../store/open-rules.ts';
+import { jobWithRules } from '../../store/common/open-rules.ts';
 
 export type KeptJournalDeps = RunStateDeps & { store: WithStatus<'listChunks' | 'listMessages'> };
 

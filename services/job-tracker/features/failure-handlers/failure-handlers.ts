@@ -6,8 +6,8 @@
  * a full backlog, holds the watermark of that group only. A pass that finds nothing moves it in memory.
  */
 import { type Failure, failureInput } from '../../../../shared/definitions/failure.ts';
-import { rulesIn } from '../../../../shared/job/run-rules.ts';
-import type { JobRules } from '../../../../shared/job/type-rules.ts';
+import { rulesIn } from '../../../../shared/job/rules/run-rules.ts';
+import type { JobRules } from '../../../../shared/job/rules/type-rules.ts';
 import { shownState } from '../../core/queue/stored-journal.ts';
 import { messageOf } from '../../../../shared/errors/lts-error.ts';
 import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';

@@ -7,7 +7,7 @@ import { type ObstacleStore, runElsewhere, succeededAlone, wasCutInWork } from '
 import { hasParts, partPages } from '../../core/queue/part-pages.ts';
 import { numberForm } from '../../../../shared/workflow/part-id.ts';
 import { type PlanRow, remark } from '../../../../shared/rerun/plan.ts';
-import { isAtMostOnce } from '../../store/open-rules.ts';
+import { isAtMostOnce } from '../../store/common/open-rules.ts';
 import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 
 const maxReadParts = 50;

@@ -4,7 +4,7 @@
  */
 import { ruleOf } from '../placement-rule.ts';
 import type { RetryLaw } from '../../../../shared/job/ends/retry-delay.ts';
-import { allRulesOpen } from '../open-rules.ts';
+import { allRulesOpen } from './open-rules.ts';
 import type { RunPolicy } from '../queue-rows.ts';
 
 const defaults: RunPolicy = Object.freeze({ maxRetryTimes: 0, timeoutMs: 0, maxLost: 3, failOnLoss: false });

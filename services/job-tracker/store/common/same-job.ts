@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { decodeJob, readGivenFields } from '../../../../shared/grpc/codecs/job-codec.ts';
 import type { Job } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
 import { keyDepthOf } from '../../../../shared/workflow/passed-root.ts';
-import { withoutZeroRules } from '../../../../shared/job/type-rules.ts';
+import { withoutZeroRules } from '../../../../shared/job/rules/type-rules.ts';
 import { withJobs } from '../../../../shared/workflow/with-jobs.ts';
 import { dataHashOf, erasedJob, isErasedJob } from './erased-job.ts';
 import { hashedTaskIds } from '../../../../shared/job/names/hashed-names.ts';

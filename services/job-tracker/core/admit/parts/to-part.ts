@@ -10,7 +10,7 @@ import type { Admit } from '../../../store/transitions.ts';
 import { partKey } from '../../../store/task-key.ts';
 import { batchOf, isJobPart } from '../../../../../shared/workflow/batches.ts';
 import { hashedPartIdOf, partIdOf } from '../../../../../shared/workflow/part-id.ts';
-import { passesAtMostOnce } from '../../../store/open-rules.ts';
+import { passesAtMostOnce } from '../../../store/common/open-rules.ts';
 import { policyOf } from '../run-policy.ts';
 import { toAdmit } from '../to-admit.ts';
 import { keyBelow } from './part-key.ts';

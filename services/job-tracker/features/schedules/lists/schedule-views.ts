@@ -9,7 +9,7 @@ import { groupForm } from '../../../../../shared/job/job-names.ts';
 import { isTaskId } from '../../../../../shared/job/names/name-rule.ts';
 import { neverAt } from '../../../../../shared/schedule/never.ts';
 import { planFromText, type SchedulePlan } from '../../../../../shared/schedule/schedule-plan.ts';
-import { jobOfSchedule } from '../../../store/open-rules.ts';
+import { jobOfSchedule } from '../../../store/common/open-rules.ts';
 import type { PastSchedule, ScheduleRow } from '../../../store/schedule-store.ts';
 import type { LastRun } from '../../../core/reads/run-periods.ts';
 import { pastState } from '../firing/past-state.ts';

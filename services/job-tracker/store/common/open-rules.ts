@@ -4,12 +4,12 @@
  * never change afterwards. The stored job stays as it was submitted, so a rerun gets the rules of its own time.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { decodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
-import type { Job__Output } from '../../../shared/grpc/generated/lts/v1/Job.ts';
-import { retryLawOf } from '../../../shared/job/ends/retry-delay.ts';
-import { type RuleName, ruleNames, setsRule } from '../../../shared/job/run-rules.ts';
-import { type JobRules, withoutZeroRules } from '../../../shared/job/type-rules.ts';
-import type { RunPolicy } from './queue-rows.ts';
+import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
+import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
+import { retryLawOf } from '../../../../shared/job/ends/retry-delay.ts';
+import { type RuleName, ruleNames, setsRule } from '../../../../shared/job/rules/run-rules.ts';
+import { type JobRules, withoutZeroRules } from '../../../../shared/job/rules/type-rules.ts';
+import type { RunPolicy } from '../queue-rows.ts';
 
 /** The bits of `RunPolicy.open`. They are stored, so they must not change. */
 const openRules: Readonly<Record<RuleName, number>> = {

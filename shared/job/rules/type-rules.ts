@@ -1,6 +1,6 @@
 /* The rules that a job can have from its type. */
-import type { Job, Job__Output } from '../grpc/generated/lts/v1/Job.ts';
-import { withJobs } from '../workflow/with-jobs.ts';
+import type { Job, Job__Output } from '../../grpc/generated/lts/v1/Job.ts';
+import { withJobs } from '../../workflow/with-jobs.ts';
 import type { RuleName } from './run-rules.ts';
 
 /** Rules as fields of a job. Those that are not set are missing. */
