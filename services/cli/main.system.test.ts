@@ -1,8 +1,9 @@
-import { spawn } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import type { Server } from '@grpc/grpc-js';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { LtsError } from '../../shared/errors/lts-error.ts';
@@ -570,4 +571,20 @@ describe('lts', () => {
     expect(triggers.at(-1)).toMatchObject({ ext_params: {}, scheduled_time: 0 });
     expect(triggers.at(-1)?.payload).toBeUndefined();
   });
+});
+
+it('loads only the packages and the noun that a client command needs', async () => {
+  const hook = `import { registerHooks } from 'node:module';
+    registerHooks({ load: (url, context, next) => (console.error(url), next(url, context)) });`;
+  const main = join(packageRoot, 'dist/services/cli/main.js');
+  const { stderr: loaded } = await promisify(execFile)(
+    process.execPath,
+    ['--import', `data:text/javascript,${encodeURIComponent(hook)}`, main, 'queue', 'list', '--target', target],
+    { env: {} },
+  );
+
+  expect(loaded).toContain('/node_modules/commander/');
+  expect(loaded).toContain('/commands/queue/');
+  const heavy = /node_modules\/(?:zod|pino|yaml|hono|string-width|@bufbuild|better-sqlite3)\/|\/commands\/schedule\//g;
+  expect([...new Set(loaded.match(heavy))]).toEqual([]);
 });

@@ -1,7 +1,7 @@
 import { CommanderError } from 'commander';
 import { messageOf } from '../../shared/errors/lts-error.ts';
 import { version } from '../../shared/version.ts';
-import { clientCommands, nouns } from './commands/client-commands.ts';
+import { commandSets, loadClientCommands } from './commands/client-commands.ts';
 import { exitCodes } from './exit-codes.ts';
 import { createProgram } from './program.ts';
 import { serviceCommands } from './commands/service/commands.ts';
@@ -10,14 +10,12 @@ import { UsageError } from './usage-error.ts';
 
 /** Runs `lts` with these words. Calls `end` when the command has ended, but not for running services. */
 export async function runCommand(words: readonly string[], end: (code: number) => void): Promise<void> {
-  // To build the options of all commands takes longer than most commands. The first word rules out the other nouns.
-  const first = words[0];
-  const named = clientCommands.filter(({ path }) => path[0] === first);
-  const needed = named.length > 0 || serviceCommands.some(({ name }) => name === first) ? named : clientCommands;
-  const program = createProgram(
-    { version, clientCommands: needed, nouns, services: serviceCommands, storeCommands },
-    end,
-  );
+  // To load the options of all commands takes longer than most commands. The first word rules out the other nouns.
+  const [first = ''] = words;
+  const isKnown =
+    commandSets.some((set) => set.words.includes(first)) || serviceCommands.some(({ name }) => name === first);
+  const tables = await loadClientCommands(isKnown ? first : undefined);
+  const program = createProgram({ version, ...tables, services: serviceCommands, storeCommands }, end);
   try {
     await program.parseAsync(words, { from: 'user' });
   } catch (error) {

@@ -11,8 +11,6 @@ import type { RequestOf, ResponseOf, UnaryName } from '../../shared/grpc/methods
 import { rejectedResult } from '../../shared/grpc/submit-refusal.ts';
 import { answerOf, startCall } from '../../shared/grpc/unary-call.ts';
 import { type Clock, systemClock } from '../../shared/time/clock.ts';
-import { callInNamespace } from '../../shared/namespace/calls.ts';
-import { jobInNamespace } from '../../shared/namespace/groups.ts';
 
 /** Maximum tries of one call that follow NOT_OWNER to the named owner. */
 const maxHops = 3;
@@ -48,7 +46,10 @@ export class Target {
    *
    * @param own a client with other credentials, used for all tries
    */
-  call<Name extends UnaryName>(name: Name, request: RequestOf<Name>, own?: Client): Promise<ResponseOf<Name>> {
+  async call<Name extends UnaryName>(name: Name, request: RequestOf<Name>, own?: Client): Promise<ResponseOf<Name>> {
+    if (this.namespace === '') return this.#callFrom(this.address, name, request, own);
+    // Namespaces need the tables of all calls and fields, which take long to load.
+    const { callInNamespace } = await import('../../shared/namespace/calls.ts');
     return callInNamespace(this.namespace, name, request, (full) => this.#callFrom(this.address, name, full, own));
   }
 
@@ -59,7 +60,8 @@ export class Target {
 
   /** Submits a batch, and sends each job on to the owner of its group, as `call` does. */
   async submit(jobs: readonly Job[], address = this.address, tries = 0): Promise<SubmitResult__Output[]> {
-    const request = { jobs: jobs.map((job) => jobInNamespace(this.namespace, job)) };
+    const groups = this.namespace === '' ? undefined : await import('../../shared/namespace/groups.ts');
+    const request = { jobs: jobs.map((job) => groups?.jobInNamespace(this.namespace, job) ?? job) };
     const { results } = await this.#callFrom(address, 'JobService/SubmitJobs', request);
     if (tries * ownerPollMs >= Math.min(ownerTimeoutMs, this.#timeoutMs)) return results;
     const byOwner = new Map<string, number[]>();

@@ -11,7 +11,6 @@ import { accessFor } from '../../shared/grpc/in-process.ts';
 import { newId } from '../../shared/ids.ts';
 import type { Logger } from '../../shared/log/logger.ts';
 import { version } from '../../shared/version.ts';
-import { ZooKeeperRegistry } from '../../shared/registry/registries/zookeeper/zookeeper-registry.ts';
 import type { Member, Registry } from '../../shared/registry/registry.ts';
 import { openHealthSocket, type ProcessState } from '../../shared/health-socket/health-socket.ts';
 import { type Clock, systemClock } from '../../shared/time/clock.ts';
@@ -62,9 +61,7 @@ export async function startJobClient(
   config: JobClientConfig,
   { log, registry: given, clock = systemClock, isAlone }: JobClientDeps,
 ): Promise<RunningJobClient> {
-  const { zookeeper: connect, zookeeperTls: tls, zookeeperLogin: login, cluster } = config;
-  const isOwn = given === undefined && connect !== undefined;
-  const own = isOwn ? new ZooKeeperRegistry({ connect, tls, login, cluster, keepTrying: true, log, clock }) : undefined;
+  const own = given === undefined ? await openRegistry(config, log, clock) : undefined;
   const registry = given ?? own;
   const access = openAccess(config);
   const deps = openDeps(config, registry, log, clock);
@@ -149,4 +146,12 @@ function openDeps(config: JobClientConfig, registry: Registry | undefined, log: 
     scope: { cluster: config.cluster, nodeGroup: '', endpoints: endpointsOf(trackers, config.zookeeper) },
     failStoreBytes: config.failStoreSize,
   });
+}
+
+/** Connects to ZooKeeper, if the settings name one. Its library is loaded only then. */
+async function openRegistry(config: JobClientConfig, log: Logger, clock: Clock): Promise<Registry | undefined> {
+  const { zookeeper: connect, zookeeperTls: tls, zookeeperLogin: login, cluster } = config;
+  if (connect === undefined) return undefined;
+  const { ZooKeeperRegistry } = await import('../../shared/registry/registries/zookeeper/zookeeper-registry.ts');
+  return new ZooKeeperRegistry({ connect, tls, login, cluster, keepTrying: true, log, clock });
 }

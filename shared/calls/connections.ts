@@ -3,7 +3,8 @@ import { dirname, resolve } from 'node:path';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import { z } from 'zod';
 import { readConfigFile, readRegularFile, withoutFinalNewline } from '../config/config-file.ts';
-import { list, path, target } from '../config/kinds.ts';
+import { listSchemaOf, schemaOf } from '../config/kind-schemas.ts';
+import { path, target } from '../config/kinds.ts';
 import { LtsError, messageOf } from '../errors/lts-error.ts';
 import { type Destination, destinationOf, Targets } from './targets.ts';
 
@@ -42,12 +43,12 @@ const proxyUrl = z
   );
 
 function entrySchema(folder: string) {
-  const file = path('file')
-    .schema.transform((name) => resolve(folder, name))
+  const file = schemaOf(path('file'))
+    .transform((name) => resolve(folder, name))
     .optional();
   return z
     .strictObject({
-      targets: list(target()).schema.refine((targets) => targets.length > 0, 'name at least one target'),
+      targets: listSchemaOf(target()).refine((targets) => targets.length > 0, 'name at least one target'),
       ca: file,
       cert: file,
       key: file,

@@ -28,8 +28,8 @@ const texts = fc
 it('reads any text as addresses of trackers that can be written again, or refuses it', async () => {
   const outcomes = new Set<boolean>();
   const holds = (text: string): void => {
-    const { success, data = [] } = list(address()).schema.safeParse(text);
-    outcomes.add(success && data.length > 0);
+    const data = list(address()).read(text) ?? [];
+    outcomes.add(data.length > 0);
     expect(data.map((each) => parseAddress(formatAddress(each)))).toEqual(data);
   };
   await fc.assert(fc.property(texts, holds), seeded);

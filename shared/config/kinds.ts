@@ -1,12 +1,11 @@
-import { z } from 'zod';
 import { sizeUnits } from './size-units.ts';
 import { formatDuration, parseDuration } from '../time/duration.ts';
 import { type Address, formatAddress, parseAddress } from './address.ts';
 
 /** The parser, check and formatter for the values of a setting. */
 export interface SettingKind<T> {
-  /** Converts the input from a flag, the environment or a file to the value. */
-  schema: z.ZodType<T, unknown>;
+  /** Converts the input from a flag, the environment or a file to the value. Undefined if it is invalid. */
+  read(raw: unknown): T | undefined;
   /** The allowed form, for messages and tables. */
   form: string;
   /** The placeholder of the value in help: --listen <host:port>. */
@@ -38,13 +37,16 @@ function fromText<T>(
   read: (text: string) => T | undefined,
   format: (value: T) => string,
 ): SettingKind<T> {
-  const schema = z.union([z.string(), z.number(), z.boolean()]).transform((raw, context): T => {
-    const value = read(String(raw).trim());
-    if (value !== undefined) return value;
-    context.addIssue({ code: 'custom', message: form });
-    return z.NEVER;
-  });
-  return { schema, form, word, format };
+  return { read: (raw) => (isScalar(raw) ? read(String(raw).trim()) : undefined), form, word, format };
+}
+
+function isScalar(raw: unknown): raw is string | number | boolean {
+  return typeof raw === 'string' || typeof raw === 'boolean' || Number.isFinite(raw);
+}
+
+/** Writes 1024 as 1,024. `toLocaleString` would load the data of a locale at the start of every command. */
+function withCommas(value: number): string {
+  return String(Number(value.toFixed(3))).replace(/\d+/, (whole) => whole.replaceAll(/\B(?=(?:\d{3})+$)/g, ','));
 }
 
 function inRange(value: number | undefined, { min = -Infinity, max = Infinity }: Range): number | undefined {
@@ -64,12 +66,7 @@ export function text(
     max?: number;
   } = {},
 ): SettingKind<string> {
-  const {
-    pattern,
-    word = 'text',
-    max = 1_024,
-    form = `a text of 1 to ${max.toLocaleString('en-US')} characters`,
-  } = options;
+  const { pattern, word = 'text', max = 1_024, form = `a text of 1 to ${withCommas(max)} characters` } = options;
   const read = (value: string): string | undefined =>
     value !== '' && value.length <= max && (pattern?.test(value) ?? true) ? value : undefined;
   return fromText(word, form, read, (value) => value);
@@ -91,9 +88,10 @@ export function verbatim(options: {
   pattern?: RegExp;
   form?: string;
 }): SettingKind<string> {
-  const { max, word = 'text', pattern, form = `a text of at most ${max.toLocaleString('en-US')} characters` } = options;
-  const schema = z.string().refine((value) => value.length <= max && (pattern?.test(value) ?? true), { message: form });
-  return { schema, form, word, format: (value) => value };
+  const { max, word = 'text', pattern, form = `a text of at most ${withCommas(max)} characters` } = options;
+  const read = (raw: unknown): string | undefined =>
+    typeof raw === 'string' && raw.length <= max && (pattern?.test(raw) ?? true) ? raw : undefined;
+  return { read, form, word, format: (value) => value };
 }
 
 /** A name of 1 to `max` letters, digits and marks, as ZooKeeper and the store keep it. */
@@ -138,30 +136,20 @@ function withoutExponent(value: string): string {
 export function int(range: Range = {}): SettingKind<number> {
   const read = (value: string): number | undefined =>
     /^-?\d{1,15}$/.test(withoutExponent(value)) ? inRange(Number(value), range) : undefined;
-  return fromText(
-    'number',
-    rangeForm('a whole number', range, (value) => value.toLocaleString('en-US')),
-    read,
-    String,
-  );
+  return fromText('number', rangeForm('a whole number', range, withCommas), read, String);
 }
 
 /** A number that may have decimals. */
 export function decimal(range: Range = {}): SettingKind<number> {
   const read = (value: string): number | undefined =>
     /^-?\d{1,15}(\.\d{1,15})?$/.test(withoutExponent(value)) ? inRange(Number(value), range) : undefined;
-  return fromText(
-    'number',
-    rangeForm('a number', range, (value) => value.toLocaleString('en-US')),
-    read,
-    String,
-  );
+  return fromText('number', rangeForm('a number', range, withCommas), read, String);
 }
 
 /** The value, or the word none. */
 export function orNone<T>(kind: SettingKind<T>): SettingKind<T | 'none'> {
   return {
-    schema: z.union([z.literal('none'), kind.schema]),
+    read: (raw) => (raw === 'none' ? raw : kind.read(raw)),
     form: `${kind.form}, or none`,
     word: `${kind.word}|none`,
     format: (value) => (value === 'none' ? 'none' : kind.format(value as T)),
@@ -227,20 +215,25 @@ export function target(): SettingKind<string> {
   });
 }
 
+/** Splits the input of a list into its entries. */
+export function entriesOf(raw: unknown, commas = true): unknown[] {
+  if (Array.isArray(raw)) return raw.flatMap((each) => entriesOf(each, commas));
+  return typeof raw === 'string' && commas ? raw.split(',').filter((part) => part.trim() !== '') : [raw];
+}
+
 /** Several values: commas between them (unless their texts may hold some), a list in a file, or the flag several times. */
 export function list<T>(item: SettingKind<T>, options: { commas?: boolean } = {}): SettingKind<T[]> {
   const { commas = true } = options;
-  const split = (raw: unknown): unknown[] => {
-    if (Array.isArray(raw)) return raw.flatMap(split);
-    return typeof raw === 'string' && commas ? raw.split(',').filter((part) => part.trim() !== '') : [raw];
-  };
   return {
-    schema: z.preprocess(split, z.array(item.schema)),
+    read: (raw) => {
+      const values = entriesOf(raw, commas).map((entry) => item.read(entry));
+      return values.includes(undefined) ? undefined : (values as T[]);
+    },
     form: `${commas ? 'a list, comma between its entries' : 'a list'}; each ${item.form}`,
     word: `${item.word}${commas ? ',…' : ''}`,
     format: (values) => values.map((value) => item.format(value)).join(','),
     firstInvalidEntry: (raw) => {
-      const entry = split(raw).find((part) => !item.schema.safeParse(part).success);
+      const entry = entriesOf(raw, commas).find((part) => item.read(part) === undefined);
       return entry === undefined ? undefined : { entry, form: item.form };
     },
     isList: true,

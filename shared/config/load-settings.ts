@@ -64,9 +64,8 @@ export function loadSettings<F extends SettingFields>(
       values[key] = undefined;
       continue;
     }
-    const asTyped = field.schema.schema.safeParse(given.typed ?? given.raw);
-    const result = asTyped.success ? asTyped : field.schema.schema.safeParse(given.raw);
-    if (result.success) values[key] = result.data;
+    const value = field.schema.read(given.typed ?? given.raw) ?? field.schema.read(given.raw);
+    if (value !== undefined) values[key] = value;
     else {
       problems.push(`${key}: ${describeInvalid(field, given)}`);
       Object.defineProperty(values, key, {

@@ -1,6 +1,5 @@
 import { LtsError } from '../errors/lts-error.ts';
-import { isLoopback } from '../grpc/listen.ts';
-import { type Address, formatAddress } from './address.ts';
+import { type Address, formatAddress, isLoopback } from './address.ts';
 
 /** Refuses to serve other machines in plain text unless that was asked for. Throws CONFIG_INVALID. */
 export function requireInsecure(listen: Address, insecure: boolean, access?: string): void {

@@ -63,7 +63,7 @@ export function defineSettings<const F extends SettingFields>(
 ): Settings<F> {
   for (const [key, field] of Object.entries(fields)) {
     if (!/^[a-z][a-zA-Z0-9]*$/.test(key)) throw new Error(`the key of a setting is camelCase, not ${key}`);
-    if (field.default !== undefined && !field.schema.schema.safeParse(field.default).success) {
+    if (field.default !== undefined && field.schema.read(field.default) === undefined) {
       throw new Error(`the default of ${key}, ${String(field.default)}, is not ${field.schema.form}`);
     }
   }

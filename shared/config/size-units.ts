@@ -1,5 +1,3 @@
-// Apart from kinds.ts, so that the threads of the SQLite store do not load zod.
-
 const mebibyte = 1024 * 1024;
 /** Units of sizes, in bytes. */
 export const sizeUnits = {

@@ -19,11 +19,6 @@ export function createServer(log: Logger = silentLogger): Server {
   return server;
 }
 
-/** Whether only this machine can reach the host. */
-export function isLoopback(host: string): boolean {
-  return host === 'localhost' || host === '::1' || /^127\.\d+\.\d+\.\d+$/.test(host);
-}
-
 /** Translates the system's error to plain words. */
 function describeListenError(message: string): string {
   if (message.includes('EADDRINUSE')) return 'another process listens there';

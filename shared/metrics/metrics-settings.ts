@@ -1,8 +1,7 @@
-import { formatAddress } from '../config/address.ts';
+import { formatAddress, isLoopback } from '../config/address.ts';
 import { listenAddress, orNone, secret } from '../config/kinds.ts';
 import type { ValuesOf } from '../config/settings.ts';
 import { LtsError } from '../errors/lts-error.ts';
-import { isLoopback } from '../grpc/listen.ts';
 
 /** The settings of the metrics server, which every service has. */
 export const metricsSettings = {

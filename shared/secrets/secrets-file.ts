@@ -2,7 +2,8 @@ import { dirname, resolve } from 'node:path';
 import { z } from 'zod';
 import { readConfigFile, readRegularFile, withoutFinalNewline } from '../config/config-file.ts';
 import { hostEnvironment } from '../config/host-environment.ts';
-import { list, path, target, text } from '../config/kinds.ts';
+import { listSchemaOf, schemaOf } from '../config/kind-schemas.ts';
+import { path, target, text } from '../config/kinds.ts';
 import { messageOf } from '../errors/lts-error.ts';
 import { secretNameForm, secretNameRule } from './references.ts';
 
@@ -27,10 +28,10 @@ const maxValueBytes = 16 * 1024;
 const entrySchema = z
   .strictObject(
     {
-      file: path('file').schema.optional(),
-      env: text({ pattern: /^[^=\0]+$/, form: 'the name of a variable' }).schema.optional(),
-      targets: list(target()).schema.default([]),
-      programs: list(text()).schema.default([]),
+      file: schemaOf(path('file')).optional(),
+      env: schemaOf(text({ pattern: /^[^=\0]+$/, form: 'the name of a variable' })).optional(),
+      targets: listSchemaOf(target()).default([]),
+      programs: listSchemaOf(text()).default([]),
     },
     {
       error: ({ code }) =>

@@ -1,6 +1,6 @@
 import { status } from '@grpc/grpc-js';
 import { clientSettings } from '../../services/cli/options/client-settings.ts';
-import { clientCommands } from '../../services/cli/commands/client-commands.ts';
+import { loadClientCommands } from '../../services/cli/commands/client-commands.ts';
 import { exitCodes } from '../../services/cli/exit-codes.ts';
 import { headingOf, type Headings } from '../../services/cli/help/headings.ts';
 import { processSettings } from '../../services/cli/options/process-settings.ts';
@@ -13,6 +13,8 @@ import { events } from '../../shared/log/events.ts';
 import { type Family, familiesBySource } from '../../shared/metrics/families.ts';
 import { describedElsewhere, slug, table } from './markdown.ts';
 import { internalsText } from './contract-page.ts';
+
+const { clientCommands } = await loadClientCommands();
 
 /** Returns the limits in the description of a value, such as "at least 1s", or ''. */
 function limitOf({ form, isList }: SettingDescription): string {

@@ -1,7 +1,7 @@
 import { existsSync, globSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize, relative } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { clientCommands } from '../../services/cli/commands/client-commands.ts';
+import { loadClientCommands } from '../../services/cli/commands/client-commands.ts';
 import { serviceCommands } from '../../services/cli/commands/service/commands.ts';
 import { storeCommands } from '../../services/cli/commands/store/commands.ts';
 import { mayFollow } from '../../services/job-tracker/store/instance-state.ts';
@@ -13,6 +13,8 @@ import { definitionsSchema, schemaFile } from './definitions-schema.ts';
 import { tables, tablesIn, withTables } from './doc-tables.ts';
 import { linksIn, prose, slug } from './markdown.ts';
 import { pageNames, readPage } from './pages.ts';
+
+const { clientCommands } = await loadClientCommands();
 
 const read = (name: string): string => readFileSync(join(packageRoot, name), 'utf8');
 const pages = [...pageNames, 'CHANGELOG.md'].map((name): [name: string, text: string] => [name, read(name)]);

@@ -1,10 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { reasons, type Reason } from '../../../shared/errors/reasons.ts';
-import { clientCommands, nouns } from './client-commands.ts';
+import { commandSets, loadClientCommands } from './client-commands.ts';
 import { exitOfReason } from '../exit-codes.ts';
 import { createProgram } from '../program.ts';
 import { storeCommands } from './store/commands.ts';
 import { serviceCommands } from './service/commands.ts';
+
+const { clientCommands, nouns } = await loadClientCommands();
 
 const program = createProgram(
   { version: '1.2.3', clientCommands, nouns, services: serviceCommands, storeCommands },
@@ -13,6 +15,11 @@ const program = createProgram(
 const all = program.commands.flatMap((made) => [made, ...made.commands]);
 
 describe('the table of commands', () => {
+  it.each(commandSets)('names the first words of the set of $words', async ({ words, load }) => {
+    const set = await load();
+    expect(new Set([...set.commands.map(({ path }) => path[0]), ...Object.keys(set.nouns)])).toEqual(new Set(words));
+  });
+
   it('has each command once, and a description of each noun', () => {
     const paths = [...clientCommands.map(({ path }) => path.join(' ')), ...serviceCommands.map(({ name }) => name)];
     expect(new Set(paths).size).toBe(paths.length);

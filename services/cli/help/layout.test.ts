@@ -2,10 +2,12 @@
 import { execFileSync } from 'node:child_process';
 import type { Command } from 'commander';
 import { expect, it } from 'vitest';
-import { clientCommands, nouns } from '../commands/client-commands.ts';
+import { loadClientCommands } from '../commands/client-commands.ts';
 import { serviceCommands } from '../commands/service/commands.ts';
 import { storeCommands } from '../commands/store/commands.ts';
 import { createProgram } from '../program.ts';
+
+const { clientCommands, nouns } = await loadClientCommands();
 
 const tables = { version: '1.2.3', clientCommands, nouns, services: serviceCommands, storeCommands };
 const withChildren = (command: Command): Command[] => [command, ...command.commands.flatMap(withChildren)];

@@ -8,5 +8,5 @@ it('selects the groups of every --group', () => {
 });
 
 it('does not take an empty value for all groups', () => {
-  expect(groupsOption.schema.schema.safeParse(['']).success).toBe(false);
+  expect(groupsOption.schema.read([''])).toBeUndefined();
 });

@@ -1,4 +1,5 @@
-import stringWidth from 'string-width';
+import { createRequire } from 'node:module';
+import type stringWidth from 'string-width';
 import { printable } from './printable.ts';
 
 /** A table: column headings and rows of cells. */
@@ -41,5 +42,13 @@ const maxMeasuredLength = 1_000;
 function toCell(value: string | number): { text: string; width: number } {
   const [first = '', ...more] = String(value).trimEnd().split(/\r?\n/);
   const text = printable(more.length > 0 ? `${first} …` : first);
-  return { text, width: text.length > maxMeasuredLength ? text.length : stringWidth(text) };
+  return { text, width: text.length > maxMeasuredLength || /^[ -~]*$/.test(text) ? text.length : widthOf(text) };
+}
+
+let measure: typeof stringWidth | undefined;
+
+/** Measures a text that is not ASCII. The library is loaded only then, since its patterns take long to compile. */
+function widthOf(text: string): number {
+  measure ??= (createRequire(import.meta.url)('string-width') as { default: typeof stringWidth }).default;
+  return measure(text);
 }

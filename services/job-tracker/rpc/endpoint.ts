@@ -1,16 +1,9 @@
 import type { Server, ServerCredentials } from '@grpc/grpc-js';
 import { servedBy } from '../../../shared/access/rpc-table.ts';
-import { formatAddress } from '../../../shared/config/address.ts';
+import { formatAddress, isLoopback } from '../../../shared/config/address.ts';
 import type { Health } from '../../../shared/grpc/health.ts';
 import { InProcessServer } from '../../../shared/grpc/in-process-server.ts';
-import {
-  createServer,
-  isLoopback,
-  type ListenSettings,
-  requireFree,
-  serveAt,
-  shutDown,
-} from '../../../shared/grpc/listen.ts';
+import { createServer, type ListenSettings, requireFree, serveAt, shutDown } from '../../../shared/grpc/listen.ts';
 import { announcingAlone } from '../../../shared/grpc/lone-server.ts';
 import type { Logger } from '../../../shared/log/logger.ts';
 import type { Clock } from '../../../shared/time/clock.ts';

@@ -1,4 +1,3 @@
-// This type is separate from the settings, so that the public types do not depend on zod.
 /** Allowlists of a worker for scripts and calls. */
 export interface Allowed {
   /** Programs that may run, with any arguments and script text. */

@@ -62,7 +62,7 @@ function requireKnown(name: string, id: string, authority: string): void {
   const files = folders.filter((folder) => existsSync(join(folder, accessFiles.keys))).flatMap(usableKeyFile);
   const providers = [...new Set(files.flatMap((file) => file.providers.map((provider) => provider.name)))];
   // The copies of keys.json on the servers may name a provider that those here lack.
-  const isForeignName = name !== '' && !createTokenOptions.name.schema.schema.safeParse(name).success;
+  const isForeignName = name !== '' && createTokenOptions.name.schema.read(name) === undefined;
   const mayBeOfProvider =
     providers.length === 0 ? isForeignName : id !== '' || providers.includes(providerIn(name) ?? '');
   if (mayBeOfProvider || files.some(trustsAnyIssuer)) return;

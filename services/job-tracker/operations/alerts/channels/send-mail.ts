@@ -1,9 +1,8 @@
 import type { SecureContext } from 'node:tls';
 import { contextOf } from '../../../../../shared/calls/connections.ts';
 import type { Route } from '../../../../../shared/calls/routes.ts';
-import { formatAddress } from '../../../../../shared/config/address.ts';
+import { formatAddress, isLoopback } from '../../../../../shared/config/address.ts';
 import { messageOf } from '../../../../../shared/errors/lts-error.ts';
-import { isLoopback } from '../../../../../shared/grpc/listen.ts';
 import { DeliveryFailed } from './delivery-failed.ts';
 import { confirmTimeoutMs, type Delivery, deliveryTimeoutMs } from './delivery.ts';
 import type { Mail } from './formats/mail.ts';
