@@ -88,7 +88,7 @@ class Run[Result]:
         return self._client._get(self.instance_id, without_payload=True, follow_submit=True, **fields)
 
     def _followed_id(self, error: LtsError) -> str:
-        """Returns the id of the run if the job was a duplicate, or still in lts_submit. Raises any other error again."""
+        """Returns the id of the run if the job was a duplicate, or still in lts_submit. Raises any other error."""
         if error.reason not in ("INSTANCE_NOT_FOUND", "DUPLICATE_IGNORED"):
             raise error
         return cast(str, self._read()["instance_id"])
