@@ -46,7 +46,7 @@ function isScalar(raw: unknown): raw is string | number | boolean {
 
 /** Writes 1024 as 1,024. `toLocaleString` would load the data of a locale at the start of every command. */
 function withCommas(value: number): string {
-  return String(Number(value.toFixed(3))).replace(/\d+/, (whole) => whole.replaceAll(/\B(?=(?:\d{3})+$)/g, ','));
+  return String(Number(value.toFixed(6))).replace(/\d+/, (whole) => whole.replaceAll(/\B(?=(?:\d{3})+$)/g, ','));
 }
 
 function inRange(value: number | undefined, { min = -Infinity, max = Infinity }: Range): number | undefined {

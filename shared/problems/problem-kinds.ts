@@ -77,6 +77,7 @@ export const problemKinds = {
   BACKLOG_OLD: { ...warning(), flaps },
   PAUSED: { ...longPause, mutes: ['NO_WORKER', 'BACKLOG_OLD'] },
   KEY_PAUSED: longPause,
+  TYPE_PAUSED: longPause,
   TASK_BLOCKED: { ...warning(0), mayEndBadly, flaps },
   FOLLOWER_MISSING: { ...warning(0), mayEndBadly },
   KEY_BLOCKED: { ...warning(0), flaps },

@@ -111,6 +111,10 @@ const headlines: Record<ProblemKindName, readonly [Headline, Headline]> = {
     (w) => `Key ${w.subject} of group ${w.group} is paused; ${w.count} waiting`,
     (w) => `分组 ${w.group} 的键 ${w.subject} 已暂停；${w.count} 个在等待`,
   ],
+  TYPE_PAUSED: [
+    (w) => `Type ${w.subject} of group ${w.group} is paused, and its jobs wait`,
+    (w) => `分组 ${w.group} 的任务类型 ${w.subject} 已暂停，其任务在等待`,
+  ],
   RETRIES_FAILING: [(w) => `Retries of ${w.jobs} keep failing`, (w) => `${w.jobs} 的重试持续失败`],
   CRASH_LOOP: [(w) => `Workers of group ${w.group} keep crashing`, (w) => `分组 ${w.group} 的执行节点反复崩溃`],
   NO_WORKER: [

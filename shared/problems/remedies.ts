@@ -45,6 +45,7 @@ const remedies: Partial<Record<ProblemKindName, Remedy>> = {
   STARTS_LATE: late,
   PAUSED: ['Resume the group', '恢复该分组'],
   KEY_PAUSED: ['Resume the key', '恢复该键'],
+  TYPE_PAUSED: ['Resume the type with lts queue resume --type', '用 lts queue resume --type 恢复该类型'],
   FOLLOWER_MISSING: [
     'Create the downstream schedule or correct its name in followers, then trigger the runs that it has missed',
     '创建该定时计划或更正其名称，然后补跑错过的部分',

@@ -32,7 +32,13 @@ export function unpack(release: string, store: `${'' | `${Scenario}-`}${'sqlite'
     mkdirSync(join(file, '..'), { recursive: true });
     writeFileSync(file, gunzipSync(readFileSync(join(from, path))), { mode: 0o600 });
   }
-  return { folder: to, printed: JSON.parse(readFileSync(join(to, 'printed.json'), 'utf8')) as Left['printed'] };
+  const printed = JSON.parse(readFileSync(join(to, 'printed.json'), 'utf8'), withoutUnsetRules) as Left['printed'];
+  return { folder: to, printed };
+}
+
+/** Releases up to 0.25.0 have printed 0 for a rule that a job does not set. */
+function withoutUnsetRules(name: string, value: unknown): unknown {
+  return value === 0 && (name === 'max_retry_times' || name === 'execution_timeout') ? undefined : value;
 }
 
 /** Returns the PostgreSQL store of a release as SQL for any client. */

@@ -28,7 +28,9 @@ it('what 0.25.0 has stored gains no rules, and its workers obey the rules of new
   await oldTracker.stop();
 
   const tracker = new Release().start('job-tracker', ...trackerOptions);
-  onTestFinished(async () => void (await tracker.stop()));
+  onTestFinished(async () => {
+    await tracker.stop();
+  });
   const trackers = [await tracker.address()];
   const client = new JobClient({ trackers });
   onTestFinished(() => client.close());
@@ -36,7 +38,9 @@ it('what 0.25.0 has stored gains no rules, and its workers obey the rules of new
   const runners = charge.runner(() => Promise.reject(new Error('declined')));
   const worker = new TaskTracker({ trackers, nodeGroup: 'shop', runners, dataDir: false, log });
   await worker.start();
-  onTestFinished(async () => void (await worker.drain()));
+  onTestFinished(async () => {
+    await worker.drain();
+  });
   const failed = async ({ instance_id }: { instance_id: string }): Promise<Instance__Output> => {
     await expect(client.wait({ instance_id })).rejects.toThrow('FAILED');
     return client.get({ instance_id });
@@ -54,7 +58,9 @@ it('what 0.25.0 has stored gains no rules, and its workers obey the rules of new
   writeFileSync(file, 'export default { charge: ({ signal }) => new Promise((_, no) => (signal.onabort = no)) };');
   const options = ['--trackers', trackers.join(), '--group', 'shop', '--runners', file, '--tags', 'old', '--no-disk'];
   const oldWorker = new Release(oldRoot).start('task-tracker', ...options);
-  onTestFinished(async () => void (await oldWorker.stop()));
+  onTestFinished(async () => {
+    await oldWorker.stop();
+  });
   const hung = await failed(await client.submit({ ...named, task_id: 'hung', placement: { tags: ['old'] } }));
   expect([hung.attempt, hung.end_cause]).toEqual([3, 'END_CAUSE_TIMED_OUT']);
 });

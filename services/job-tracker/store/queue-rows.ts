@@ -43,6 +43,8 @@ export interface RunPolicy {
   retry?: RetryLaw | undefined;
   /** The rules that its type may give, as bits of `openRules`. Undefined if it was stored before types had rules. */
   open?: number | undefined;
+  /** Number of its first attempts that have certainly not called a runner. The next one gets the rules of its worker. */
+  unbegunAttempts?: number | undefined;
   /** The rules that it has from its type. The members above include them. */
   fromType?: JobRules | undefined;
   /** Whether it is at-most-once only because the run that has added it is. */

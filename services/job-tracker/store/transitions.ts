@@ -128,7 +128,7 @@ export interface NextAttempt {
   isHandOver?: true | undefined;
   /** With `isHandOver`: applies even if the schedule of the run is deleted. The store then forgets that it is. */
   outlivesSchedule?: true | undefined;
-  /** Replaces the policy of the run. Only its marks may differ. */
+  /** Replaces the policy of the run. Only its marks and `unbegunAttempts` may differ. */
   policy?: RunPolicy | undefined;
 }
 

@@ -175,3 +175,25 @@ it('a part that waits for a place does not keep its key from the parts of the on
   await stage.advance(5_000);
   expect(calls.map(({ name }) => name)).toEqual(['holder', 'outer', 'below']);
 });
+
+it('an urgent job passes the parts that wait for a place', async () => {
+  const shop = new Shop(await stageOn('SQLite'));
+  const { stage, calls } = shop;
+  const bank = jobType({ type: 'bank', node_group });
+  const parts = Array.from({ length: 6 }, (_, at) => bank.part(`p${at}`, at, { limit_key: 'acme' }));
+  await shop.startWorker(
+    { max_running: 1 },
+    { bill: async ({ runParts }) => (await runParts('all', parts, { max_parallel: 1 })).failed },
+  );
+  const pause = (paused: boolean) =>
+    stage.during(stage.client.limits.setKey({ node_group, limit_key: 'acme', paused }));
+  await pause(true);
+  await shop.submit('bill', 1);
+  // The parts are parked only if their type lets them pass.
+  await shop.edit({ max_running: 2 });
+  await pause(false);
+  await shop.edit({ max_running: 1 });
+  await stage.during(stage.client.submit(bank.job(0, { task_id: 'urgent', priority: 1 })));
+  await stage.advance(10_000);
+  expect(calls.map(({ name }) => name)).toEqual(['p0', 'urgent', 'p1', 'p2', 'p3', 'p4', 'p5']);
+});

@@ -20,6 +20,10 @@ it('the command pauses and limits a type, and it and the console show where each
 
   const id = await suite.submit('payout', { node_group: 'shop', type: 'bank', max_retry_times: 0 });
   expect(await suite.lts('job', 'explain', id)).toContain('type bank is paused');
+  await suite.lts('queue', 'limit', 'shop', '--key-max-running', '1');
+  await suite.submit('keyed', { node_group: 'shop', type: 'bank', limit_key: 'acme' });
+  const mail = await suite.submit('mail', { node_group: 'shop', type: 'mail', limit_key: 'acme' });
+  expect(await suite.lts('job', 'explain', mail)).toContain('behind jobs of its key that have the type bank');
   await suite.lts('queue', 'limit', 'shop', '--type', 'bank', '--max-running', 'none');
   expect(await suite.lts('queue', 'resume', 'shop', '--type', 'bank')).toMatch(
     /bank\W+max running 4 \(from the code\)/,

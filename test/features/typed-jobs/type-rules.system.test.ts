@@ -1,5 +1,6 @@
 // System parts: postgres.
 import { describe, expect, it } from 'vitest';
+import { z } from 'zod';
 import { durable, type JobPart, type NamedPart, type Runner } from '../../../services/task-tracker/index.ts';
 import { jobType } from '../../../services/task-tracker/job-type.ts';
 import type { JobInput, NewJob } from '../../../shared/job/new-job.ts';
@@ -208,4 +209,18 @@ it('a durable step of a type that is at-most-once gets no tries of its own', asy
   await lts.client.submit({ node_group, type: 'pay', task_id: 'pay' });
   await lts.advance('1h');
   expect(tries).toBe(1);
+});
+
+it('a worker that cannot read the payload does not decide the rules', async () => {
+  const stage = await stageOn('SQLite');
+  let tries = 0;
+  const old = jobType({ type: 'charge', payload: z.number(), ...retried });
+  const next = jobType({ type: 'charge', node_group, payload: z.string() });
+  await stage.startWorker(node_group, () => ({ runners: old.runner(() => undefined) }));
+  await stage.startWorker(node_group, () => ({
+    runners: next.runner(() => Promise.reject(new Error(`try ${++tries}`))),
+  }));
+  const run = await stage.during(stage.client.submit({ node_group, type: 'charge', task_id: 'c', payload: '"12.50"' }));
+  await stage.advance(hourMs);
+  expect([tries, (await stage.during(stage.client.get(run))).attempt]).toEqual([1, 2]);
 });

@@ -80,6 +80,7 @@ const problems: Record<ProblemKindName, string | undefined> = {
   TRACKER_WITHOUT_STORE: '请检查它到数据库的连接。',
   TRACKER_GONE: '请查看该 JobTracker 的日志并重新启动它。',
   KEY_PAUSED: '可在“分组”页恢复该键。',
+  TYPE_PAUSED: '可用 lts queue resume --type 恢复该类型。',
   RUN_STALLED: '请检查该运行，必要时取消它。长时间的运行应报告进度或设置超时。',
   FOLLOWER_MISSING: '请创建该调度，或更正 followers 中的名称；若调度已存在，请为错过的周期手动触发。',
   TASK_BLOCKED: '请检查仍未结束的运行，必要时取消它。',

@@ -2,7 +2,7 @@ import type { AttemptOutcome } from '../../store/instance-state.ts';
 import type { RunPolicy } from '../../store/queue-rows.ts';
 import { type Marks, withMarks } from '../../store/run-marks.ts';
 import type { Finish } from '../../store/transitions.ts';
-import type { EndHints } from './decide.ts';
+import type { EndHints, FinishedRun } from './decide.ts';
 
 /** Adds the new policy to a decision of `decide`, if the run continues with other marks. */
 export function withNextMarks(
@@ -14,6 +14,13 @@ export function withNextMarks(
   if ('state' in next) return next;
   const marked = withMarks(policy, changedMarks(policy.marks ?? {}, outcome, hints));
   return marked === policy ? next : { ...next, policy: marked };
+}
+
+/** Leaves the rules of a run to its next worker, if no attempt has called a runner so far. */
+export function withRulesOpen(next: Finish['next'], { attempt, policy }: FinishedRun, hints: EndHints): Finish['next'] {
+  const hasBegun = !hints.neverBegan && (hints.unreadBy ?? hints.unknownMembers) === undefined;
+  if ('state' in next || hasBegun || !policy.open || attempt > (policy.unbegunAttempts ?? 0) + 1) return next;
+  return { ...next, policy: { ...(next.policy ?? policy), unbegunAttempts: attempt } };
 }
 
 function changedMarks({ unreadBy = [], unknownMembers = [] }: Marks, outcome: AttemptOutcome, hints: EndHints): Marks {

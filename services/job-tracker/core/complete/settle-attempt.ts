@@ -9,7 +9,7 @@ import { decide, type EndHints } from './decide.ts';
 import { type Failure, type LeftOutDeps, leftOutParts } from '../history/left-out-parts.ts';
 import { refuseSleep } from './refuse-sleep.ts';
 import type { RunParts } from './run-parts.ts';
-import { withNextMarks } from './next-marks.ts';
+import { withNextMarks, withRulesOpen } from './next-marks.ts';
 
 /** Time after which a check of parts counts as a delay. */
 const slowCheckMs = 1_000;
@@ -113,7 +113,8 @@ export class AttemptSettlement {
     if (this.#deps.groups.executions.get(id) !== execution)
       throw new LtsError('LOADING', `the partition of run ${id} was released before its end`);
     const allHints = this.#withKeptEnding(execution, end, hints);
-    const next = withNextMarks(decide(execution, end.outcome, allHints, at), execution.policy, end.outcome, allHints);
+    const marked = withNextMarks(decide(execution, end.outcome, allHints, at), execution.policy, end.outcome, allHints);
+    const next = withRulesOpen(marked, execution, allHints);
     const stored = 'state' in next ? lastEnd(end, next.state === 'CANCELLED' ? execution.cancelReason : '') : end;
     return { kind: 'finish', partition, seq, attempt, end: stored, next, at };
   }

@@ -218,6 +218,17 @@ describe('Dispatcher with limits', () => {
     expect(new Fixture({ startsPerSecond: 5 }).dispatcher.reserve(fixture.group, job, 1)).toBeUndefined();
   });
 
+  it.each([7, 35, 60])('keeps starting a type at its rate, if the clock moves %i ms at each read', async (stepMs) => {
+    const fixture = new Fixture({ types: [[job.type, { startsPerSecond: 10 }]] });
+    const { clock } = fixture;
+    const monotonic = clock.monotonic.bind(clock);
+    let reads = 0;
+    clock.monotonic = () => monotonic() + stepMs * reads++;
+    await fixture.ready(50);
+    await clock.advance(10_000);
+    expect(fixture.started).toHaveLength(50);
+  });
+
   it('keeps few rows of a limited group in memory', async () => {
     const fixture = new Fixture({ maxRunning: 1 });
     await fixture.ready(500);

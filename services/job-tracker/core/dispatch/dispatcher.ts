@@ -8,6 +8,7 @@ import { withTypeRules } from '../../store/common/open-rules.ts';
 import type { WithStatus } from '../../store/status-store.ts';
 import { busyOf, type Execution, type GroupQueue, type OwnedGroups } from '../queue/owned-groups.ts';
 import type { ReadyRow, RunPolicy } from '../../store/queue-rows.ts';
+import { compareReady } from '../../store/ready-key.ts';
 import type { RunState } from '../../store/run-state-store.ts';
 import { shiftClaiming } from './claiming-rows.ts';
 import type { GroupWorkers } from './group-workers.ts';
@@ -105,8 +106,15 @@ export class Dispatcher {
     const workers = this.#workers.ofGroup(group.name);
     const { types } = group;
     types.update(workers.declared, group.gate.limits);
-    workers.isHeld = types.limited.size > 0 ? (type) => types.reachedLimit(type, this.#clock) !== undefined : undefined;
+    workers.isHeld = types.limited.size > 0 ? (type) => this.#isHeld(group, type) : undefined;
     return workers;
+  }
+
+  /** Whether a type is at its limit. A refusal for its rate sets the timer itself, since a second look may find a start. */
+  #isHeld(group: GroupQueue, type: string): boolean {
+    const [gate, limit] = [group.types.limited.get(type), group.types.reachedLimit(type, this.#clock)];
+    if (gate !== undefined && limit === 'startsPerSecond') this.#wakeAtNextStart(group, gate);
+    return limit !== undefined;
   }
 
   /** Returns the policy of a new run with the rules that its first worker will probably give it. */
@@ -147,9 +155,6 @@ export class Dispatcher {
       // This row may share no free worker (separation.ts). It waits aside, so that the rows behind it can start.
       if (!group.ready.aside.add(row)) return this.putInReadySet(group, row);
     }
-    if (group.readyCount > 0)
-      for (const [type, gate] of group.types.limited)
-        if (group.types.reachedLimit(type, this.#clock) === 'startsPerSecond') this.#wakeAtNextStart(group, gate);
     this.#reads.refill(group);
     if (group.held > 0) this.#onSlotsLeft(group);
     const mayHaveFreeSlot = workers.selective || workers.peek('') !== undefined;
@@ -374,10 +379,17 @@ function readyAhead({ ready, readyCount, refilling, types }: GroupQueue, { isHel
   return 0;
 }
 
-/** Takes a part that has found a place in its batch, and can start now. */
-function takeParked(workers: GroupWorkers, { ready: { parked }, places }: GroupQueue): ReadyRow | undefined {
-  if (parked.size === 0 || workers.peek('') === undefined) return undefined;
-  return parked.take((row) => places.allows(row.policy) && workers.canStart(row));
+/** Takes the first part that has found a place in its batch, unless a row before it can start. */
+function takeParked(workers: GroupWorkers, { ready, places }: GroupQueue): ReadyRow | undefined {
+  if (ready.parked.size === 0 || workers.peek('') === undefined) return undefined;
+  const part = ready.parked.first((row) => places.allows(row.policy) && workers.canStart(row));
+  if (part === undefined) return undefined;
+  for (const row of ready.firstRows()) {
+    if (compareReady(part, row) < 0) break;
+    if (workers.canStart(row)) return undefined;
+  }
+  ready.parked.remove(part.seq);
+  return part;
 }
 
 function some(demands: Iterable<string>, accepts: (demand: string) => boolean): boolean {

@@ -22,7 +22,7 @@ export class Reservation {
   readonly session: WorkerSession;
   /** The worker and the fence that the transition stores. */
   readonly start: { worker: WorkerIdentity; fence: number };
-  /** The policy of the run, which the transition must store too. A first attempt gets the rules of its worker. */
+  /** The policy of the run, which the transition must store too. A run that has not begun gets the rules of its worker. */
   readonly policy: RunPolicy;
   readonly #group: GroupQueue;
   readonly #run: StartingRun;
@@ -43,7 +43,8 @@ export class Reservation {
     this.#end = taken.end;
     this.session = session;
     this.start = { worker: worker.identity, fence };
-    this.policy = run.attempts ? run.policy : withTypeRules(run.policy, worker.declared.get(run.type)?.rules);
+    const hasBegun = (run.attempts ?? 0) > (run.policy.unbegunAttempts ?? 0);
+    this.policy = hasBegun ? run.policy : withTypeRules(run.policy, worker.declared.get(run.type)?.rules);
     this.#group = group;
     this.#run = run;
     this.#bytes = bytes;

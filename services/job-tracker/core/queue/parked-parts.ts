@@ -1,5 +1,6 @@
 import { demandOf } from '../../store/demand.ts';
 import type { ReadyRow } from '../../store/queue-rows.ts';
+import { compareReady } from '../../store/ready-key.ts';
 
 /** Ready parts that wait for a place in their batch (`batch-places.ts`). They take no room in the ready set. */
 export class ParkedParts {
@@ -26,13 +27,12 @@ export class ParkedParts {
     return this.#bySeq.delete(seq);
   }
 
-  /** Takes a row that can start now. */
-  take(canStart: (row: ReadyRow) => boolean): ReadyRow | undefined {
-    for (const queue of this.#queues.values()) {
-      const [row] = queue.values();
-      if (row !== undefined && canStart(row) && this.remove(row.seq)) return row;
-    }
-    return undefined;
+  /** Returns the first row that can start now. */
+  first(canStart: (row: ReadyRow) => boolean): ReadyRow | undefined {
+    let first: ReadyRow | undefined;
+    for (const [row] of this.#queues.values().map((queue) => queue.values()))
+      if (row !== undefined && (first === undefined || compareReady(row, first) < 0) && canStart(row)) first = row;
+    return first;
   }
 
   clear(): void {

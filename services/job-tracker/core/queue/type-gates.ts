@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../../../shared/time/clock.ts';
-import { type GroupLimits, pausedLimit, type TypeLimits } from '../../store/group-limits.ts';
+import { type GroupLimits, pausedLimit, splitPause, type TypeLimits } from '../../store/group-limits.ts';
 import { type ReachedLimit, StartGate } from './start-gate.ts';
 
 type Declarations = ReadonlyMap<string, { limits: TypeLimits }>;
@@ -53,6 +53,10 @@ export class TypeGates {
   reachedLimit(type: string, clock: Clock): ReachedLimit | undefined {
     const gate = this.limited.get(type);
     return gate?.reachedLimit(this.busyOf(type) - gate.starting, clock);
+  }
+
+  isPaused(type: string): boolean {
+    return splitPause(this.limited.get(type)?.limits ?? {}).isPaused;
   }
 
   busyOf(type: string): number {

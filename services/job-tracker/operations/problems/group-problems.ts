@@ -10,6 +10,7 @@ import { explainSeparation } from '../status/explain/explain-separation.ts';
 import { explainReady, holdingLimit } from '../status/explain/explain.ts';
 import { stateOf } from '../status/nodes/node-list.ts';
 import { splitPause, timedPauseEnd } from '../../store/group-limits.ts';
+import { readDemand } from '../../store/demand.ts';
 import type { ReadyRow } from '../../store/queue-rows.ts';
 import type { Finding, Problem } from './problem.ts';
 import { ruleFor } from '../../store/run-marks.ts';
@@ -35,7 +36,7 @@ export function queueFindings(
 ): Finding[] {
   const { name, readyCount: count } = group;
   const { isPaused, maxRunning } = splitPause(group.gate.limits);
-  const found = waitFindings(group, workers, clock);
+  const found = [...waitFindings(group, workers, clock, hasStalled), ...pausedTypes(group)];
   if (!isPaused && maxRunning !== 0) {
     const movesAtLimit = !hasStalled && holdingLimit(group, clock)?.reason === 'WAIT_REASON_MAX_RUNNING';
     return movesAtLimit ? found.filter(({ kind }) => kind !== 'BACKLOG_OLD') : found;
@@ -47,13 +48,13 @@ export function queueFindings(
   return [{ kind: 'PAUSED', node_group: name, count, values }, ...open];
 }
 
-function waitFindings(group: GroupQueue, workers: GroupWorkers, clock: Clock): Finding[] {
+function waitFindings(group: GroupQueue, workers: GroupWorkers, clock: Clock, hasStalled: boolean): Finding[] {
   const { name, readyCount: count } = group;
   const [aside] = group.ready.aside.firstRows();
   const { since, first } =
     group.types.limited.size === 0
       ? { since: oldestReadyAt(group), first: group.ready.first() ?? aside }
-      : oldestWithoutLimit(group, workers);
+      : oldestWithoutLimit(group, workers, clock, hasStalled);
   if (since === undefined || clock.now() - since <= stuckMs) return [];
   const causes = first && explainReady({ ...first, nodeGroup: name }, ruleFor(first.policy), workers);
   const { reason = '', message = '' } =
@@ -78,14 +79,29 @@ function waitFindings(group: GroupQueue, workers: GroupWorkers, clock: Clock): F
 function oldestWithoutLimit(
   { ready, types }: GroupQueue,
   workers: GroupWorkers,
+  clock: Clock,
+  hasStalled: boolean,
 ): { since: number | undefined; first: ReadyRow | undefined } {
+  const waitsForLimit = (type: string): boolean => {
+    if (types.isPaused(type)) return true;
+    const limit = types.reachedLimit(type, clock);
+    if (limit !== undefined) return workers.canRun(type) && !(limit === 'maxRunning' && hasStalled);
+    // The rate may have a start left at this moment.
+    return types.limited.get(type)?.limits.startsPerSecond !== undefined && workers.peek(type) !== undefined;
+  };
   const [first] = [...ready.aside.firstRows(), ...ready.firstRows(), ...ready.further.rows]
-    .filter(({ type }) => {
-      const gate = types.limited.get(type);
-      return gate === undefined || !(splitPause(gate.limits).isPaused || workers.canRun(type));
-    })
+    .filter(({ type }) => !waitsForLimit(type))
     .toSorted((a, b) => a.dueAt - b.dueAt);
   return { since: first?.dueAt, first };
+}
+
+/** Finds the paused types for which jobs wait. */
+function pausedTypes({ name, ready, types }: GroupQueue): Finding[] {
+  if (types.limited.size === 0) return [];
+  const demands = [...ready.demands, ...(ready.whole ? [] : ready.further.known)];
+  return [...new Set(demands.map((demand) => readDemand(demand).type))]
+    .filter((type) => types.isPaused(type))
+    .map((type) => ({ kind: 'TYPE_PAUSED', node_group: name, subject: type }));
 }
 
 export function workerFindings(worker: Worker): Finding[] {

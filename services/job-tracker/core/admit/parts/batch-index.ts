@@ -33,7 +33,7 @@ export class Batch {
   readonly open = new Set<Member>();
   /** The open members that may count for `max_parallel`. */
   readonly counted = new Set<Member>();
-  /** The other open members. They were last seen waiting for their time, their key or the limit of their type. */
+  /** The other open members. They were last seen waiting for their time, their key or a paused type. */
   readonly idle = new Set<Member>();
   /** Members that only an earlier run has: their id there, and the number of parts through which they were added. */
   readonly owed = new Map<Member, { id: string; depth: number }>();

@@ -1,6 +1,5 @@
 /* Reads the states of a batch's parts, to find its end and its room for further parts. */
 import { liveStates } from '../../../../../shared/job/run-states.ts';
-import type { Clock } from '../../../../../shared/time/clock.ts';
 import type { InstanceState } from '../../../store/instance-state.ts';
 import type { WithStatus } from '../../../store/status-store.ts';
 import type { GroupQueue } from '../../queue/owned-groups.ts';
@@ -9,7 +8,6 @@ import type { Batch, Member } from './batch-index.ts';
 
 interface OpenPartDeps {
   store: WithStatus<'findStates' | 'listByIds'>;
-  clock: Clock;
 }
 
 /** A batch with its limit, and the names under which its parts have their places. */
@@ -27,7 +25,7 @@ const idleAtOnce = 100;
 
 /**
  * Returns how many further parts the worker may give. Parts that have begun or could begin take room. Those that wait for
- * their time, their key or their type take none, and wait for a place when their turn comes.
+ * their time, their key or a paused type take none, and wait for a place when their turn comes.
  *
  * @param maxIdle number of such parts from which there is no room
  */
@@ -40,7 +38,7 @@ export async function roomIn(deps: OpenPartDeps, window: BatchWindow, maxIdle = 
   for await (const page of livePages(deps, window, batch.counted, maxParallel)) {
     const begun = group.places.begun(window);
     for (const [member, state] of page) {
-      const cannotBegin = state === 'WAITING' || group.types.reachedLimit(member.type, deps.clock) !== undefined;
+      const cannotBegin = state === 'WAITING' || group.types.isPaused(member.type);
       if (member.waitsForPlace && cannotBegin && !begun.has(member.id)) move(member, batch.counted, batch.idle);
       else taking.add(member.id);
     }

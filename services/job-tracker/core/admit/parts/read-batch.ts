@@ -11,7 +11,6 @@ import { groupCheck } from '../../../../../shared/job/job-names.ts';
 import { nameCheck } from '../../../../../shared/job/names/name-rule.ts';
 import { earlierRunGone } from '../../../../../shared/job/repeats.ts';
 import { isTruncated } from '../../../../../shared/text/truncated.ts';
-import type { Clock } from '../../../../../shared/time/clock.ts';
 import { maxParallelParts, originOfBatch } from '../../../../../shared/workflow/batches.ts';
 import type { Ownership } from '../../ownership/ownership.ts';
 import type { Execution, OwnedGroups } from '../../queue/owned-groups.ts';
@@ -25,7 +24,6 @@ import { RefusedWork } from '../../history/refused-work.ts';
 export interface BatchDeps {
   store: ObstacleStore & WithStatus<'findInstances'>;
   groups: Pick<OwnedGroups, 'executions' | 'group'>;
-  clock: Clock;
   ownership: Pick<Ownership, 'require'>;
   admission: Pick<Admission, 'submit'>;
 }

@@ -144,6 +144,7 @@ const ownFields = Object.keys({
   failOnLoss: true,
   retry: true,
   open: true,
+  unbegunAttempts: true,
   fromType: true,
   inheritsAtMostOnce: true,
   maxParallel: true,

@@ -18,7 +18,7 @@ import type { InstanceRow } from '../../../store/status-store.ts';
 import type { Scheduler } from '../../../features/schedules/firing/scheduler.ts';
 import type { Calendars } from '../../../features/schedules/calendars/calendars.ts';
 import { explainCalendar } from './explain-calendar.ts';
-import { explainBatchLimit, explainTypeLimit } from './explain-own-limits.ts';
+import { explainBatchLimit, explainTypeInKey, explainTypeLimit } from './explain-own-limits.ts';
 import { explainKey } from './explain-key.ts';
 import { explainParts, explainShardLimit } from './explain-parts.ts';
 import { explainSeparation } from './explain-separation.ts';
@@ -144,9 +144,11 @@ export async function explainInstance(
   const limit = holdingLimit(group, clock);
   const key = instance.waitsFor === 'key' && instance.limitKey;
   const [keyRow, main] = key ? await store.status.findKeys(nodeGroup, [key, mainKeyOf(key)], maxCountedJobs) : [];
+  const byKey = keyRow && main && explainKey(nodeGroup, keyRow, group?.keyLimits ?? {}, clock.now(), main);
+  const waitsForPlace = byKey?.reason === 'WAIT_REASON_KEY_TURN' || byKey?.reason === 'WAIT_REASON_KEY_RUNNING';
   const causes = explain({
     instance,
-    byKey: keyRow && main && explainKey(nodeGroup, keyRow, group?.keyLimits ?? {}, clock.now(), main),
+    byKey: (waitsForPlace && group && explainTypeInKey(group, instance, workers, clock)) || byKey,
     placement: ruleFor({
       placement: instance.job && placementOf(readGivenFields(instance.job)),
       marks: instance.marks,

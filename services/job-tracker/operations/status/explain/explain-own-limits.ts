@@ -8,6 +8,7 @@ import type { GroupWorkers } from '../../../core/dispatch/group-workers.ts';
 import type { GroupQueue } from '../../../core/queue/owned-groups.ts';
 import type { ReachedLimit } from '../../../core/queue/start-gate.ts';
 import { splitPause } from '../../../store/group-limits.ts';
+import type { ReadyRow } from '../../../store/queue-rows.ts';
 import type { InstanceRow } from '../../../store/status-store.ts';
 
 const reason = 'WAIT_REASON_TYPE_LIMIT';
@@ -39,6 +40,23 @@ export function explainTypeLimit(
     message: `the next job of type ${type} starts in ${roughDuration(inMs)}, because its starts_per_second is ${value}; change it with "${command} --starts-per-second N"`,
     until: clock.now() + inMs,
   };
+}
+
+/** Explains a run whose key has a ready job of a type that is at its limit. That job has a place in the key. */
+export function explainTypeInKey(
+  group: GroupQueue,
+  run: InstanceRow,
+  workers: GroupWorkers,
+  clock: Clock,
+): WaitCause | undefined {
+  const { ready, types } = group;
+  const isBlocking = ({ type, policy }: ReadyRow): boolean =>
+    policy.limitKey === run.limitKey && types.reachedLimit(type, clock) !== undefined;
+  const row = types.limited.size > 0 ? [...ready.rows(), ...ready.further.rows].find(isBlocking) : undefined;
+  const cause = row && explainTypeLimit(group, row.type, workers, clock);
+  return (
+    cause && { reason, message: `it waits behind jobs of its key that have the type ${row.type}: ${cause.message}` }
+  );
 }
 
 function sourceOf({ gate, types }: GroupQueue, type: string, workers: GroupWorkers, limit: ReachedLimit): string {
