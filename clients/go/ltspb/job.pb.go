@@ -1593,7 +1593,7 @@ func (x *Job) GetOriginalTaskId() string {
 }
 
 // The rules and limits of a job type, as a worker declares them. A job gets each rule that it does not set itself. The
-// worker of its first attempt decides, and the rules then stay with the run. A worker that does not list the type leaves
+// first worker that calls a runner decides, and the rules then stay with the run. A worker that does not list the type leaves
 // the rules that other workers had declared when the job was accepted.
 type TypeRules struct {
 	state protoimpl.MessageState `protogen:"open.v1"`

@@ -270,11 +270,12 @@ export const submitOptions = {
   },
   maxRetryTimes: {
     schema: int({ min: 0, max: 1_000 }),
-    description: 'Maximum number of retries after the runner throws or asks for one. Default: 0.',
+    description:
+      'Maximum number of retries after the runner throws or asks for one. Default: that of its type, else 0.',
   },
   retryDelay: {
     schema: list(duration()),
-    description: 'Delay before a retry, or several with commas: one per retry. Default: 30s.',
+    description: 'Delay before a retry, or several with commas: one per retry. Default: that of its type, else 30s.',
   },
   retryMaxDelay: {
     schema: duration(),
@@ -301,7 +302,10 @@ export const submitOptions = {
     default: false,
     description: 'Exits with 4 if a job was ignored because another job of its task already waits.',
   },
-  timeoutRun: { schema: duration(), description: 'Timeout of each attempt. Default: no limit.' },
+  timeoutRun: {
+    schema: duration(),
+    description: 'Timeout of each attempt; 0s means none. Default: that of its type, else none.',
+  },
   startWithin: {
     schema: duration(),
     description: 'Time within which a due run must begin. Later it fails without running. Default: no limit.',
@@ -313,11 +317,11 @@ export const submitOptions = {
   onWorkerLoss: {
     schema: choice(['requeue', 'fail']),
     description:
-      'Handling of a run whose worker is lost: requeue runs it again, fail ends it as LOST. Default: requeue.',
+      'Handling of a run whose worker is lost: requeue runs it again, fail ends it as LOST. Default: that of its type, else requeue.',
   },
   maxLost: {
     schema: int({ min: 1 }),
-    description: 'Number of lost workers after which the job ends as LOST. Default: 3.',
+    description: 'Number of lost workers after which the job ends as LOST. Default: that of its type, else 3.',
   },
   ...placementOptions,
   ...shardingOptions,

@@ -103,11 +103,11 @@ it('settings and waits are labels with values, and defaults are hidden', async (
   expect(await page.locator('.causes').textContent()).toMatch(/^Waits for its retryUntil [^(]+ \(in \d+ min\)$/);
   expect(await page.locator('.job-view > :last-child :is(dt, dd)').allTextContents()).toEqual([
     'Retries',
-    '1',
+    '1 (as submitted)',
     'Retry delay',
-    '50 min',
+    '50 min (as submitted)',
     'Time limit',
-    '5 min',
+    '5 min (as submitted)',
   ]);
   await suite.submit('plain', { ...yearly, type: 'nothing' });
   await open('schedules/shop/plain');

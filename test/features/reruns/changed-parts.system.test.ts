@@ -18,7 +18,7 @@ async function failedMonth(first: NewPart[], broken = ['book z'], job: Job = {})
   let list = first;
   const [bank, id] = await failedRun({ type: 'listed', ...job }, broken, {
     listed: ({ addParts }) => addParts(list),
-    regions: ({ addParts }) => addParts([{ name: 'north', type: 'listed' }]),
+    regions: ({ addParts }) => addParts([{ name: 'north', type: 'listed', on_worker_loss: 'REQUEUE' }]),
   });
   let newest = id;
   const again: Month['again'] = async (...parts) => {

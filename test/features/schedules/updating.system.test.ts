@@ -59,7 +59,7 @@ it('an update changes the named fields and keeps the others', async () => {
   expect(await job()).toMatchObject({ misfire_policy: { action: 'MISFIRE_ACTION_FIRE_ALL', newest: 9 } });
   await update({}, { fields: ['ext_params', 'max_retry_times', 'priority'] });
   const cleared = await job();
-  expect([cleared.ext_params, cleared.max_retry_times, cleared.priority]).toEqual([{}, 0, undefined]);
+  expect([cleared.ext_params, cleared.max_retry_times, cleared.priority]).toEqual([{}, undefined, undefined]);
   expect(cleared).toMatchObject({ type: 'mail', cron_expression: '*/5 * * * *' });
 });
 

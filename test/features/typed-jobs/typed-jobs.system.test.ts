@@ -3,7 +3,6 @@ import { describe, expect, expectTypeOf, it } from 'vitest';
 import { z } from 'zod';
 import type { JobInput } from '../../../services/job-client/index.ts';
 import { type JobOptions, jobType } from '../../../services/task-tracker/job-type.ts';
-import { DoNotRetry, RetryLater } from '../../../services/task-tracker/index.ts';
 import { scene } from '../../harness/played/scene.ts';
 
 const node_group = 'g';
@@ -213,32 +212,6 @@ it('wait keeps the type of the result, and fails for an unreadable one only when
   expectTypeOf(run).not.toHaveProperty('result');
   const fake: Pick<typeof client, 'submit' | 'wait'> = { submit: async () => plain, wait: async () => run };
   expect(await fake.wait('id')).not.toHaveProperty('result');
-});
-
-it('a job that fails without the retries of its type says so in its log', async () => {
-  const send = jobType({ type: 'send', node_group, payload: z.string(), max_retry_times: 3 });
-  const { lts } = await scene(() =>
-    send.runner(async (how, { signal }) => {
-      if (how === 'throws') throw new Error('down');
-      if (how === 'gives up') throw new DoNotRetry('no such address');
-      if (how === 'hangs')
-        await new Promise((_, reject) => signal.addEventListener('abort', () => reject(new Error('stopped'))));
-      return how === 'later' ? new RetryLater('busy') : undefined;
-    }),
-  );
-  const plain = ['throws', 'later', 'hangs', 'gives up', 'succeeds'].map((how) => ({
-    node_group,
-    type: 'send',
-    task_id: how,
-    payload_json: how,
-    execution_timeout: 5_000,
-  }));
-  const runs = await lts.client.submitMany([...plain, send.job('throws')]);
-  await lts.advance('1h', { whileRunning: true });
-  await lts.settle();
-  const hint = /no retries, although its type declares 3.*job\(\).*max_retry_times/;
-  const logs = await Promise.all(runs.map((run) => lts.client.logs(run)));
-  expect(logs.map((lines) => lines.filter(({ text }) => hint.test(text)).length)).toEqual([1, 1, 1, 0, 0, 0]);
 });
 
 it('an id of 64 bits from another language keeps its digits', async () => {

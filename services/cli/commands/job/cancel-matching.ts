@@ -80,8 +80,7 @@ export async function cancelMatching({
     const page = await target.call('JobService/CancelJobs', { ...request, ...place });
     return { items: page.instances, next_page_token: page.next_page_token };
   });
-  if (count === 0 && !request.with_parts && (request.type || request.limit_key))
-    output.message('parts of runs match only with --parts');
+  if (count === 0 && !request.with_parts && request.limit_key) output.message('parts of runs match only with --parts');
   output.message(
     dryRun
       ? `${counted(count, 'job matches', 'jobs match')}, none was changed`

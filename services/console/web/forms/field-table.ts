@@ -178,7 +178,7 @@ export const jobTable: readonly Field[] = [
     ['retry_policy.delays', 'durations', { matters: isList }],
     ['retry_policy.max_delay', 'duration', { matters: is('retry_policy.law', 'RETRY_LAW_EXPONENTIAL') }],
     ['retry_policy.jitter', 'decimal', { matters: isRetried }],
-    ['on_worker_loss', 'choice', { standard: 'ON_WORKER_LOSS_REQUEUE' }],
+    ['on_worker_loss', 'choice'],
     ['max_lost', 'whole', { matters: not(is('on_worker_loss', 'ON_WORKER_LOSS_FAIL')) }],
   ]),
   ...section('limits', undefined, [
