@@ -18,7 +18,7 @@ import { groups } from './scenarios/groups.ts';
 import { embeddedStart } from './scenarios/embedded-start.ts';
 import { imports } from './scenarios/imports.ts';
 import { latency } from './scenarios/latency.ts';
-import { application, backlog, results } from './scenarios/loads.ts';
+import { application, backlog, results, steady } from './scenarios/loads.ts';
 import { pollers } from './scenarios/pollers.ts';
 import { go, java } from './scenarios/libraries.ts';
 import { python } from './scenarios/python.ts';
@@ -60,6 +60,7 @@ const scenarios: Record<ScenarioName, (options: Options) => Promise<Report>> = {
   console: consoleCosts,
   rules,
   application: (options) => compare(application, options),
+  steady: (options) => compare(steady, options),
   results: (options) => compare(results, options),
   backlog: (options) => compare(backlog, options),
   workers,

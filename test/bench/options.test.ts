@@ -36,6 +36,7 @@ test('defaults follow the scenario', () => {
   });
   expect(readOptions(['--scenario', 'timers', '--minutes', '0.5'])).toMatchObject({ minutes: 0.5 });
   expect(readOptions(['--scenario', 'latency', '--warm-up', '10000'])).toMatchObject({ warmUp: 10_000 });
+  expect(readOptions(['--scenario', 'steady'])).toMatchObject({ rate: 1_000, jobs: 8_000, batch: 1, payload: 2_048 });
   expect(readOptions(['--scenario', 'waiting'])).toMatchObject({ jobs: 1_000_000 });
   expect(readOptions(['--scenario', 'latency', '--peers', '--json'])).toMatchObject({
     jobs: 500,

@@ -6,6 +6,7 @@ import { BadArguments, readArguments } from '../kit/read-arguments.ts';
 export const usage = `npm run bench -- --scenario NAME [options]
 
   --scenario NAME   application: single jobs of 10 ms and 2 KB, with two log lines and a result each;
+                    steady: the same at a fixed rate; its processor time, and the time from submit to start;
                     results: callers who submit a job of 10 ms and wait for its result;
                     backlog: how fast a worker drains a queue; workers: 500 workers of two slots, and two of 500;
                     imports: how long the libraries take to load; embedded: start time and idle memory of Scheduler.start;
@@ -19,7 +20,7 @@ export const usage = `npm run bench -- --scenario NAME [options]
                     pollers: workers that poll against the stream, and submits beside 1,000 idle polls;
                     waits: a submit of each library beside many open waits for results (--jobs), against one beside none;
                     outbox: rows a second through a relay on PostgreSQL against direct submits, and the time from a commit to its job;
-                    java, go: that worker against the stream of Node.js, with 64 slots each;
+                    java, go: that worker against the stream of Node.js, with 64 slots each; go on PostgreSQL also against River;
                     python: the Python library against Celery on a synced Redis, with 8 processes each;
                     growth: what each operation costs with a history, and with one ten times as long (--jobs);
                     subtasks: a run with very many parts against as many plain jobs, and how soon shards begin;
@@ -35,15 +36,16 @@ export const usage = `npm run bench -- --scenario NAME [options]
   --trackers N      trackers that share the groups, with a registry (default 1; more need --store postgres)
   --registry NAME   zookeeper (default), or postgres with that store (failover only)
   --groups N        node groups among which the jobs are spread (default 1; groups 200)
-  --jobs N          jobs per round (default 100000; application and results 30000, or 8 s of --rate; workers 20000; latency 500; groups: per group, 10000; waiting and subtasks 1000000; workflows 1000; sleepers 100000; pollers 20000; waits 2000; outbox, java and go 50000; python 5000; growth and console 10000000)
+  --jobs N          jobs per round (default 100000; application and results 30000; steady 8 s of --rate; workers 20000; latency 500; groups: per group, 10000; waiting and subtasks 1000000; workflows 1000; sleepers 100000; pollers 20000; waits 2000; outbox, java and go 50000; python 5000; growth and console 10000000)
   --batch N         jobs per submit call (default 100; throughput only)
   --in-flight N     submit calls in flight (default: for each system those with which it is fastest, as the table shows,
                     64 with --batch 1; throughput), or callers (default 1000; results)
   --keys N          spread the jobs among this many keys, and run without keys as well (throughput only)
-  --key-limit N     jobs of each key that may run at once (default: all); with 1, --peers runs graphile-worker's named queues
-  --rate N          jobs a second, steadily (default: as fast as they go; application only)
+  --key-limit N     jobs of each key that may run at once (default: all); the run without keys has as many slots as all keys
+                    together; with 1, --peers runs graphile-worker's named queues
+  --rate N          jobs a second (default 1000; steady only)
   --warm-up N       jobs that each system runs without a pause before it is measured (default: --jobs, at most 30000;
-                    latency 0; backlog has none)
+                    steady 15000; latency 0; backlog has none)
   --delay MS        delay in each direction between each system's server and its clients and workers; ours runs
                     without it as well (the scenarios with --peers but timers; also pollers, subtasks and workflows)
   --store-delay MS  the same between our trackers and PostgreSQL
@@ -53,10 +55,10 @@ export const usage = `npm run bench -- --scenario NAME [options]
   --beside N        jobs of the blocked key or type, and number of other keys (default 1000000; groups only)
   --schedules N     schedules (default 1000000; timers only)
   --minutes N       how long fires, the full load or open pages are watched, such as 10 or 0.5 (default 1; timers, retention, console, rules and sleepers)
-  --payload N       bytes of payload per job (default 100; application 2048)
+  --payload N       bytes of payload per job (default 100; application and steady 2048)
   --rounds N        rounds; medians are shown (default 3 where --peers applies and for console, 15 for imports and embedded, else 1; growth, timers and waiting have one)
   --peers           the same work on graphile-worker, tuned, and on BullMQ, synced, alternating round by round
-                    (timers: after it, as many schedules as they take; results: only BullMQ; application on
+                    (timers: after it, as many schedules as they take; steady and results: only BullMQ; application on
                     PostgreSQL: also BullMQ on it, and pg-boss, which is installed)
   --peer NAME       like --peers, but only those whose names begin with this, such as "bullmq (synced)"
   --all-peers       the same with the defaults of both as well, which takes much longer
@@ -92,6 +94,7 @@ export const scenarioNames = [
   'console',
   'rules',
   'application',
+  'steady',
   'results',
   'backlog',
   'workers',
@@ -210,6 +213,7 @@ const usualJobs = {
   console: 10_000_000,
   rules: 0,
   application: 30_000,
+  steady: 0,
   results: 30_000,
   backlog: 100_000,
   workers: 20_000,
@@ -222,11 +226,13 @@ const comparedScenarios: readonly ScenarioName[] = [
   'throughput',
   'latency',
   'application',
+  'steady',
   'results',
   'backlog',
   'workers',
 ];
-const singleJobScenarios: readonly ScenarioName[] = ['latency', 'application', 'results'];
+const singleJobScenarios: readonly ScenarioName[] = ['latency', 'application', 'steady', 'results'];
+const usualWarmUps: Partial<Record<ScenarioName, number>> = { latency: 0, steady: 15_000 };
 const usualGroups: Partial<Record<ScenarioName, number>> = { groups: 200, failover: 16 };
 
 /** A call of our own carries at most 4 MiB. */
@@ -242,18 +248,19 @@ export function readOptions(args: string[]): Options | undefined {
   const peers = values.peers === true || values['all-peers'] === true || values.peer !== undefined;
   if (peers && !compared && scenario !== 'timers')
     throw new BadArguments(
-      `--peers belongs to --scenario throughput, latency, application, results, backlog, workers or timers, not to ${scenario}`,
+      `--peers belongs to --scenario throughput, latency, application, steady, results, backlog, workers or timers, not to ${scenario}`,
     );
-  if (values.groups !== undefined && ['application', 'results', 'workers'].includes(scenario))
+  if (values.groups !== undefined && ['application', 'steady', 'results', 'workers'].includes(scenario))
     throw new BadArguments(`--scenario ${scenario} has one group`);
-  const rate = number('rate', values.rate, undefined, 1, 1_000_000);
+  const rate = number('rate', values.rate, scenario === 'steady' ? 1_000 : undefined, 1, 1_000_000);
   for (const name of ['access', 'monitored', 'relay'] as const)
     if (values[name] === true && !compared)
       throw new BadArguments(`--${name} belongs to --scenario throughput or latency, not to ${scenario}`);
   if (values.calendar === true && scenario !== 'timers')
     throw new BadArguments(`--calendar belongs to --scenario timers, not to ${scenario}`);
   const batch = number('batch', values.batch, singleJobScenarios.includes(scenario) ? 1 : 100, 1, 1_000);
-  const payload = number('payload', values.payload, scenario === 'application' ? 2_048 : 100, 0, 1024 * 1024);
+  const isApplication = scenario === 'application' || scenario === 'steady';
+  const payload = number('payload', values.payload, isApplication ? 2_048 : 100, 0, 1024 * 1024);
   if (batch * payload > longestBatchBytes) {
     throw new BadArguments(
       `--batch ${batch} of --payload ${payload} bytes is ${batch * payload} bytes a call; the limit is ${longestBatchBytes}`,
@@ -346,7 +353,7 @@ function loadOf(
   return {
     jobs,
     inFlight: number('in-flight', values['in-flight'], callers, 1, 1_000),
-    warmUp: number('warm-up', values['warm-up'], scenario === 'latency' ? 0 : Math.min(jobs, 30_000), 0, 1_000_000),
+    warmUp: number('warm-up', values['warm-up'], usualWarmUps[scenario] ?? Math.min(jobs, 30_000), 0, 1_000_000),
     delay: number('delay', values.delay, 0, 0, 100),
     storeDelay: number('store-delay', values['store-delay'], 0, 0, 100),
     release: values.release && resolve(values.release),
@@ -371,7 +378,7 @@ function refuseForeignOptions(scenario: ScenarioName, values: Partial<Record<key
   refuseForeign(scenario, values, 'timers', ['schedules']);
   if (!['retention', 'console', 'rules', 'sleepers'].includes(scenario))
     refuseForeign(scenario, values, 'timers', ['minutes']);
-  refuseForeign(scenario, values, 'application', ['rate']);
+  refuseForeign(scenario, values, 'steady', ['rate']);
 }
 
 function refuseForeign<Name extends string>(

@@ -37,7 +37,8 @@ test('throughput with --all-peers: each system with the calls in flight with whi
 });
 
 test.each([
-  ['application', ['--rate', '200'], ['bullmq (synced)', 'graphile-worker (as documented)']],
+  ['application', [], ['bullmq (synced)', 'graphile-worker (as documented)']],
+  ['steady', ['--rate', '200', '--warm-up', '100'], ['bullmq (synced)']],
   [
     'application',
     ['--store', 'postgres', '--delay', '1'],
@@ -68,5 +69,13 @@ test.each([
   expect(lastLine(stdout)).toMatchObject({
     ...measured,
     peers: Object.fromEntries(peers.map((name) => [name, measured])),
+  });
+});
+
+test('go on PostgreSQL: River runs each job once, too', async () => {
+  const { code, stdout, stderr } = await bench(['--scenario', 'go', '--store', 'postgres', '--jobs', '200', '--json']);
+  expect(code === 0 ? code : stderr).toBe(0);
+  expect(lastLine(stdout)).toMatchObject({
+    workers: ['Node.js', 'Go', 'River'].map((name) => ({ name, rate: positive })),
   });
 });

@@ -7,10 +7,12 @@ import type { LtsSettings } from '../ours/settings.ts';
 import { startTrackers, type Trackers, type TrackersOptions } from '../ours/servers.ts';
 
 /** Number of slots over all groups. Fewer limit the rate, more do not raise it. */
-const workThreads = 4_000;
+const maxSlots = 4_000;
 
 interface LtsOptions extends TrackersOptions, Pick<LtsSettings, 'parked'> {
   groups: number;
+  /** A lower number of slots over all groups. */
+  slots?: number;
   /** Suffix of its name in the report, such as "no delay". */
   variant?: string;
   /** Whether the trackers are monitored as in production. */
@@ -31,7 +33,8 @@ export function lts(options: LtsOptions): Contender {
       const trackers: RelayedTrackers = await (options.withRelay === true ? startRelayedTrackers : start)(options);
       options.onStart?.(trackers);
       const { addresses, gateway, folder, access, servers, postgres, stop } = trackers;
-      const { groups, parked, root } = options;
+      const { groups, parked, root, slots = maxSlots } = options;
+      const workThreads = Math.min(slots, maxSlots);
       const settings: LtsSettings = { trackers: addresses, gateway, root, folder, groups, workThreads, parked };
       const as = (name: string): LtsSettings =>
         access === undefined ? settings : { ...settings, access: join(access, name) };

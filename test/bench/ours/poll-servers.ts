@@ -11,6 +11,8 @@ export interface PollServers {
   /** The gateway's port for JSON. */
   json: string;
   pages: string;
+  /** Undefined on SQLite. */
+  postgresUrl: string | undefined;
   stop(): Promise<void>;
 }
 
@@ -39,5 +41,5 @@ export async function startPollServers(options: Options): Promise<PollServers> {
     for (const server of servers.toReversed()) await server.stop();
     await trackers.stop();
   };
-  return { tracker, gateway, json, pages, stop };
+  return { tracker, gateway, json, pages, postgresUrl: trackers.postgres?.url, stop };
 }

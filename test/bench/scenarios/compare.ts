@@ -23,7 +23,7 @@ export async function compare(scenario: Scenario, options: Options): Promise<Rep
   const fdatasyncMs = measureFdatasync(parent);
   const rivals = options.peers ? rivalsOf(options, parent).filter(({ name }) => name.startsWith(options.peer)) : [];
   if (options.peers && rivals.length === 0) throw new BadArguments(`no peer's name begins with "${options.peer}"`);
-  const withoutKeys = options.keys && lts({ ...options, parent, variant: 'no key' });
+  const withoutKeys = options.keys && lts({ ...options, parent, slots: slotsOf(options.keys), variant: 'no key' });
   const [ours, ...peers] = await alternate(
     [
       lts({ ...options, parent }),
@@ -58,13 +58,18 @@ export async function compare(scenario: Scenario, options: Options): Promise<Rep
   };
 }
 
+/** Returns the number of jobs that all keys together may run at once. */
+function slotsOf({ count, maxRunning = Infinity }: NonNullable<Options['keys']>): number {
+  return count * maxRunning;
+}
+
 /** The fastest peer has its turn right after ours, because the speed of a shared machine drifts. */
 function rivalsOf({ scenario, allPeers, store, delay, keys }: Options, parent: string): Contender[] {
   const place = { parent, delay };
   if (keys !== undefined) return [namedQueuesGraphile(place)];
   const [large, documented, synced] = [largeQueueGraphile(place), documentedGraphile(place), bullmq(place, true)];
   if (scenario === 'workers') return [separateGraphile(place), synced];
-  if (scenario === 'results') return allPeers ? [synced, bullmq(place, false)] : [synced];
+  if (scenario === 'results' || scenario === 'steady') return allPeers ? [synced, bullmq(place, false)] : [synced];
   const isSmallWork = scenario === 'application';
   const usual = isSmallWork ? [synced, documented] : [large, documented, synced];
   if (scenario === 'application' && store === 'postgres') usual.push(pgBoss(place), bullmqOnPostgres(place));

@@ -10,6 +10,7 @@ import { systemClock } from '../../../shared/time/clock.ts';
 import { classPathOf, compileJava, javaProgram } from '../../harness/libraries/jars.ts';
 import { eventually } from '../../kit/eventually.ts';
 import { go as runGo } from '../../kit/go.ts';
+import { runSql } from '../../kit/replica-pair.ts';
 import { median } from '../frame/statistics.ts';
 import type { Options } from '../options.ts';
 import { startPollServers } from '../ours/poll-servers.ts';
@@ -26,6 +27,13 @@ interface Drained {
   ms: number;
 }
 
+/** A worker that drains one queue after another. */
+interface Program {
+  name: string;
+  drain(group: string, jobs: number): Promise<Drained>;
+  stop(): void;
+}
+
 /** Builds a library's program in a folder, and returns its command line. */
 type Build = (folder: string) => Promise<[string, ...string[]]>;
 
@@ -38,51 +46,83 @@ export function java(options: Options): Promise<Report> {
 }
 
 export function go(options: Options): Promise<Report> {
-  return againstStream(options, 'Go', async (folder) => {
+  const build: Build = async (folder) => {
     await runGo('build', '-o', join(folder, 'drain'), join(packageRoot, 'test/bench/go/drain.go'));
     return [join(folder, 'drain')];
-  });
+  };
+  return againstStream(options, 'Go', build, startRiver);
 }
 
-/** Measures a library's worker against the stream of Node.js, in alternating rounds. */
-async function againstStream(options: Options, language: string, build: Build): Promise<Report> {
-  const { scenario, store, jobs, rounds } = options;
+/** Starts River on a database of its own in our PostgreSQL. It fills its queues itself. */
+async function startRiver(folder: string, url: string): Promise<Program> {
+  await runGo('build', '-C', join(packageRoot, 'test/bench/go/river'), '-o', join(folder, 'river'));
+  await runSql(url, 'CREATE DATABASE river');
+  return startProgram('River', join(folder, 'river'), [new URL('/river', url).href]);
+}
+
+function startProgram(name: string, command: string, args: string[]): Program {
+  const child = spawn(command, args, { stdio: ['pipe', 'pipe', 'inherit'] });
+  const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
+  return {
+    name,
+    async drain(group, jobs) {
+      child.stdin.write(`${group} ${jobs} ${slots}\n`);
+      const [starts, nanos] = String((await lines.next()).value).split(' ');
+      return { starts: Number(starts), ms: Number(nanos) / 1e6 };
+    },
+    stop: () => void child.kill('SIGKILL'),
+  };
+}
+
+/** Measures a library's worker against the stream of Node.js and, on PostgreSQL, its peer, in alternating rounds. */
+async function againstStream(
+  options: Options,
+  language: string,
+  build: Build,
+  startPeer?: (folder: string, postgresUrl: string) => Promise<Program>,
+): Promise<Report> {
+  const { scenario, jobs, rounds } = options;
   const folder = mkdtempSync(join(tmpdir(), `lts-${scenario}-`));
   const [command, ...words] = await build(folder);
   const servers = await startPollServers(options);
   const client = new JobClient({ gateway: servers.gateway, submitTimeout: 120_000 });
-  const child = spawn(command, [...words, servers.gateway], { stdio: ['pipe', 'pipe', 'inherit'] });
-  const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
-  const inChild = async (group: string): Promise<Drained> => {
-    child.stdin.write(`${group} ${jobs} ${slots}\n`);
-    const [starts, nanos] = String((await lines.next()).value).split(' ');
-    return { starts: Number(starts), ms: Number(nanos) / 1e6 };
-  };
-  const workers = [
-    { name: 'Node.js', drain: (group: string) => inNode(servers.tracker, group, jobs), rates: [] as number[] },
-    { name: language, drain: inChild, rates: [] as number[] },
-  ];
+  const node: Program = { name: 'Node.js', drain: (group) => inNode(servers.tracker, group, jobs), stop() {} };
+  const ours = [node, startProgram(language, command, [...words, servers.gateway])];
+  const programs = [...ours];
+  const rates = new Map<string, number[]>();
   try {
+    if (startPeer && servers.postgresUrl) programs.push(await startPeer(folder, servers.postgresUrl));
     for (let round = 0; round < warmUps + rounds; round++)
-      for (const { name, drain, rates } of workers) {
-        const group = `${name}-${round}`;
-        await client.submitMany(Array.from({ length: jobs }, (_, n) => ({ task_id: `t${n}`, node_group: group })));
-        const { starts, ms } = await drain(group);
-        if (starts !== jobs) throw new Error(`${name} has started ${starts} attempts for ${jobs} jobs`);
-        if (round >= warmUps) rates.push((1_000 * jobs) / ms);
+      for (const [at, program] of programs.entries()) {
+        const group = `queue-${at}-${round}`;
+        if (ours.includes(program))
+          await client.submitMany(Array.from({ length: jobs }, (_, n) => ({ task_id: `t${n}`, node_group: group })));
+        const { starts, ms } = await program.drain(group, jobs);
+        if (starts !== jobs) throw new Error(`${program.name} has started ${starts} attempts for ${jobs} jobs`);
+        if (round >= warmUps) rates.getOrInsert(program.name, []).push((1_000 * jobs) / ms);
       }
   } finally {
-    child.kill('SIGKILL');
+    for (const program of programs) program.stop();
     await client.close();
     await servers.stop();
     rmSync(folder, { recursive: true });
   }
-  const rows = workers.map(({ name, rates }) => ({ name, rate: median(rates), rates }));
-  const cells = rows.map(({ name, rate, rates }) => [name, whole(rate), ratioRange(rates, rows[0]?.rates ?? [])]);
+  return report(options, rates);
+}
+
+function report({ scenario, store, jobs, rounds }: Options, ratesByName: Map<string, number[]>): Report {
+  const workers = Array.from(ratesByName, ([name, rates]) => ({ name, rate: median(rates), rates }));
+  const [stream, , peer] = workers;
+  const cells = workers.map(({ name, rate, rates }) => [
+    name,
+    whole(rate),
+    ratioRange(rates, stream?.rates ?? []),
+    ...(peer ? [ratioRange(rates, peer.rates)] : []),
+  ]);
   const title = `${scenario}: ${store}; ${whole(jobs)} empty jobs, ${slots} slots; medians of ${rounds} rounds`;
   return {
-    text: `${title}\n${table(['', 'jobs/s', 'of the stream'], cells)}`,
-    json: { scenario, store, jobs, workers: rows },
+    text: `${title}\n${table(['', 'jobs/s', 'of the stream', ...(peer ? [`of ${peer.name}`] : [])], cells)}`,
+    json: { scenario, store, jobs, workers },
     fault: undefined,
   };
 }

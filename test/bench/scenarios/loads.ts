@@ -50,6 +50,35 @@ export const application: Scenario = {
   },
 };
 
+/** The application at a rate that all systems keep up with, so that they differ only in cost and delay. */
+export const steady: Scenario = {
+  work: (options, contender) => application.work(options, contender),
+  headings: [
+    'jobs/s',
+    'processor µs a job',
+    'ours is',
+    'cores',
+    'submit to start p50 ms',
+    'ours is',
+    'p99 ms',
+    'lost',
+    'duplicates',
+    'results missing or repeated',
+  ],
+  row: (standing, ours) => [
+    whole(standing.jobsPerSecond),
+    whole(standing.processorUs),
+    ratioOf(ours, standing, (round) => round.processorUs),
+    decimals((standing.processorUs * standing.jobsPerSecond) / 1e6),
+    decimals(standing.submitToStartMs.p50),
+    ratioOf(ours, standing, (round) => round.submitToStartMs.p50),
+    decimals(standing.submitToStartMs.p99),
+    whole(standing.lost),
+    whole(standing.duplicates),
+    whole(standing.wrongResults),
+  ],
+};
+
 /** Each caller submits a job of 10 ms and waits for its result. One worker has 100 slots. */
 export const results: Scenario = {
   headings: ['callers', 'submit to result p50 ms', 'ours is', ...table.headings],
