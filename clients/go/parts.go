@@ -11,7 +11,7 @@ import (
 
 const maxParallelParts = 1_000
 
-// Part is a part for Attempt.RunParts.
+// Part is a part for Attempt.RunPart or Attempt.RunParts.
 type Part struct {
 	name string
 	job  *ltspb.Job
@@ -55,6 +55,37 @@ type PartResult struct {
 // that has failed, or whose result was truncated.
 func (p PartResult) Decode(into any) error {
 	return decodeResult("part "+p.Name, p.Succeeded, p.Message, into)
+}
+
+// PartError is what errors.As finds in the error of RunPart for a part that has not succeeded. Returned from the
+// handler, that error fails the run without a retry.
+type PartError struct {
+	Part, RunID string
+	// Message is the error of the part.
+	Message string
+}
+
+func (e *PartError) Error() string { return "part " + e.Part + " failed: " + e.Message }
+
+// RunPart runs one other job, and waits for it without using a slot. It is RunParts with one part, under the name of
+// that part. The result may be nil, a *string for the text, or any other pointer for its JSON.
+func (a *Attempt) RunPart(ctx context.Context, part Part, result any) error {
+	ended, err := a.RunParts(ctx, part.name, []Part{part}, PartsOptions{})
+	if err != nil {
+		return err
+	}
+	ends, err := ended.Results(ctx)
+	switch {
+	case err != nil:
+		return err
+	case len(ends) != 1:
+		return DoNotRetry(fmt.Errorf("lts: part %s has the name of a batch; give it another name", part.name))
+	case !ends[0].Succeeded:
+		return DoNotRetry(&PartError{part.name, ends[0].RunID, ends[0].Message})
+	case result == nil:
+		return nil
+	}
+	return ends[0].Decode(result)
 }
 
 // RunParts runs a batch of parts, and waits for them without using a slot. A later attempt or a rerun that gives a name

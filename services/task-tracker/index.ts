@@ -19,9 +19,11 @@ export {
   type Shard,
   type ShardAssignment,
   type Allocate,
+  type TypedPart,
 } from './run/runner.ts';
 export { DoNotRetry, Outcome, Postpone, RetryLater, type RetryWhen } from './run/outcome.ts';
 export { type AroundHook, type FailedTry, type Hooks, type StepErrorHook, withHooks } from './run/hooks.ts';
+export { PartFailed } from './parts/one-part.ts';
 export { durable } from './durable/durable.ts';
 export {
   type AsJson,

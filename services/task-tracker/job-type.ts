@@ -13,7 +13,7 @@ import { generatedRemover, resultReader, type TypedJob } from '../../shared/job/
 import { isTruncatedResult, truncationOf } from '../../shared/text/truncated.ts';
 import { delayOf, keepDelay } from '../../shared/time/relative-time.ts';
 import type { Outcome } from './run/outcome.ts';
-import type { JobPart, PartResult, Runner, RunnerContext } from './run/runner.ts';
+import type { JobPart, PartResult, Runner, RunnerContext, TypedPart } from './run/runner.ts';
 import { asKey } from '../../shared/job/names/hashed-names.ts';
 import { declarationOf, type JobTypeLimits } from './typed/declared-rules.ts';
 import { isRemoved } from './typed/dropped-members.ts';
@@ -30,7 +30,7 @@ import {
 } from './typed/typed-runner.ts';
 
 export type * from './inferred-types.ts';
-export type { Failure, FailureOptions, JobTypeLimits, NewFailureHandler, PayloadSchema, TypedJob };
+export type { Failure, FailureOptions, JobTypeLimits, NewFailureHandler, PayloadSchema, TypedJob, TypedPart };
 
 /** Fields that may be computed from the payload. */
 const computedFields = ['task_id', 'limit_key', 'title'] as const;
@@ -70,7 +70,7 @@ export interface JobType<Input, Output = Input> {
   job(payload: Input, options?: JobOptions): NewJob;
   /** Makes the job of a step. Without a payload, the step gets its `input`, its item or that of its workflow. */
   step(payload?: Input, options?: StepJobOptions): NewStepJob;
-  /** Makes a part for `runParts`, which has the group, key and retries of this type. The name is unique within its run. */
+  /** Makes a part for `runPart` or `runParts`, which has the group, key and retries of this type. The name is unique within its run. */
   part(name: string, payload: Input, options?: StepJobOptions): JobPart;
   /** Makes the runners of this type, to spread into others. Their worker declares its rules and limits. A payload that no worker can read ends FAILED without a retry. */
   runner(run: (payload: Output, context: RunnerContext) => unknown): Record<string, Runner>;
@@ -87,6 +87,8 @@ export interface JobType<Input, Output = Input> {
 export interface JobTypeWithResult<Input, Output, Returned, Result> extends JobType<Input, Output> {
   /** Makes a job for which `client.run` adds a typed `result`. */
   job(payload: Input, options?: JobOptions): TypedJob<Result>;
+  /** Makes a part for which `runPart` returns a typed result. */
+  part(name: string, payload: Input, options?: StepJobOptions): TypedPart<Result>;
   /** Makes the runners of this type. The result is stored as JSON; one that does not fit ends FAILED without a retry. */
   runner(
     run: (payload: Output, context: RunnerContext) => Returned | Outcome | PromiseLike<Returned | Outcome>,
@@ -117,6 +119,7 @@ export function jobType(definition: Definition): JobType<unknown> {
   const rules = declarationOf(checkJobFields(withShorthands({ ...defaults, type })), Boolean(key), limits);
   const scope = isScoped ? `${type}:` : '';
   const result = results && readResult.bind(undefined, results);
+  const readsResult = result && { [resultReader]: result };
   const marked = (runner: Runner, more: Partial<Origin> = {}): Runner =>
     Object.assign(runner, { [originKey]: { nodeGroup: defaults.node_group ?? '', ...more } });
   return {
@@ -137,7 +140,7 @@ export function jobType(definition: Definition): JobType<unknown> {
       const job = checkJobFields({ ...all, instance_id: options.instance_id, type });
       if (!job.task_id && isSchedule(job)) refuse('task_id', undefined, 'a schedule needs a name of its own');
       if (job.task_id) job.same_type_only ??= true;
-      const named = { ...job, task_id: job.task_id ?? newId(), ...(result && { [resultReader]: result }) } as NewJob;
+      const named = { ...job, task_id: job.task_id ?? newId(), ...readsResult } as NewJob;
       if (remove) Object.assign(named, { [generatedRemover]: (sent: JobInput) => remove(sent, own) });
       const delayMs = delayOf(given, job.trigger_time);
       return delayMs === undefined ? named : keepDelay(named, Number(job.trigger_time), delayMs);
@@ -149,7 +152,7 @@ export function jobType(definition: Definition): JobType<unknown> {
     },
     part(name, payload, options = {}) {
       const fields = namingPart(name, () => fieldsOf(definition, payloads, payload, false));
-      return { ...stepJobOf({ ...defaults, ...fields, type }, options), name, as_job: true };
+      return { ...stepJobOf({ ...defaults, ...fields, type }, options), name, as_job: true, ...readsResult };
     },
     runner: (run) => ({ [type]: marked(typedRunner(reader, results, run), { rules }) }),
     onFailure: (run, options = {}) => ({

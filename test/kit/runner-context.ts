@@ -47,6 +47,7 @@ export function contextOf(job: Job): TestContext {
     save: unused,
     restKey: unused,
     signals: {},
+    runPart: unused,
     runParts: unused,
     addParts: unused,
     namespace: '',

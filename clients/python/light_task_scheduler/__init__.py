@@ -30,15 +30,18 @@ from ._app.workflow import Step, Workflow
 from ._client import Client
 from ._durable.items import Received, StepOptions
 from ._ended_parts import EndedParts, PartResult
-from ._errors import BatchFailed, DoNotRetry, JobFailed, LtsError, RetryLater, Sleep, StepFailed, Stopped, Suspended
+from ._errors import (
+    BatchFailed, DoNotRetry, JobFailed, LtsError, PartFailed, RetryLater, Sleep, StepFailed, Stopped, Suspended,
+)
 from ._logs import TaskLogHandler
+from ._one_part import Part
 from ._task import Period, Shard, Task
 from ._worker import Worker
 
 __all__ = [
     "App", "BatchFailed", "Client", "DoNotRetry", "EndedParts", "GroupLimits", "Job", "JobContext", "JobFailed",
-    "JobOptions", "JobResult", "KeyLimits", "Limits", "LtsError", "NewJob", "PartCounts", "PartResult", "Period",
-    "Received", "RetryLater", "Run", "RunState", "RunStatus", "ScheduleStatus", "Schedules", "Shard", "Sleep", "Step",
-    "StepFailed", "StepOptions", "Stopped", "Suspended", "Task", "TaskLogHandler", "TypeLimits", "Worker", "Workflow",
-    "current_job",
+    "JobOptions", "JobResult", "KeyLimits", "Limits", "LtsError", "NewJob", "Part", "PartCounts", "PartFailed",
+    "PartResult", "Period", "Received", "RetryLater", "Run", "RunState", "RunStatus", "ScheduleStatus", "Schedules",
+    "Shard", "Sleep", "Step", "StepFailed", "StepOptions", "Stopped", "Suspended", "Task", "TaskLogHandler",
+    "TypeLimits", "Worker", "Workflow", "current_job",
 ]  # fmt: skip

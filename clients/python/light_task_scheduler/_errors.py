@@ -117,6 +117,17 @@ class StepFailed(DoNotRetry):
         return f"step {self.step} failed: {self.message}"
 
 
+class PartFailed(DoNotRetry):
+    """The part of `run_part` has not succeeded. `message` is its error."""
+
+    def __init__(self, part: str, instance_id: str, message: str) -> None:
+        super().__init__(part, instance_id, message)
+        self.part, self.instance_id, self.message = part, instance_id, message
+
+    def __str__(self) -> str:
+        return f"part {self.part} failed: {self.message}"
+
+
 class BatchFailed(LtsError):
     """`Client.submit_many` has not stored all jobs. `results` has an entry for each job, with its `instance_id`."""
 

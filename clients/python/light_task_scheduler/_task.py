@@ -18,6 +18,7 @@ from ._durations import Duration, seconds_of
 from ._ended_parts import EndedParts
 from ._errors import DoNotRetry
 from ._link import Link
+from ._one_part import Part, batch_name, only_result
 from ._parts import Parts
 from ._step_try import current_try
 from ._transactions import Transactions
@@ -215,6 +216,10 @@ class Task:
     def sleep(self, seconds: Duration) -> None:
         """Like time.sleep, but raises Stopped as soon as the attempt must stop."""
         self._link.sleep(seconds_of(seconds))
+
+    def run_part[Result](self, part: Part[Result]) -> Result:
+        """Runs one other job from `Job.part`, waits without a slot, and returns its result. Raises PartFailed."""
+        return only_result(part, self.run_parts(batch_name(part), [part]))
 
     def run_parts(self, name: str, parts: Iterable[Mapping[str, Any]], *, max_parallel: int = 0) -> EndedParts:
         """Runs parts, each from `Job.part` or with a `name` and the fields of a job, and waits for them without a slot.

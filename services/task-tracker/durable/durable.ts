@@ -11,6 +11,7 @@ import { type Clock, systemClock } from '../../../shared/time/clock.ts';
 import { messageOf } from '../../../shared/errors/lts-error.ts';
 import { InvalidName, nameFault } from '../../../shared/job/names/name-rule.ts';
 import { requireEarlierRuns } from '../parts/find-instance.ts';
+import { partRunner } from '../parts/one-part.ts';
 import type { DecodedJob } from '../run/decoded-job.ts';
 import { type JobContext, unwatched } from '../run/job-context.ts';
 import { completed } from '../run/lazy-result.ts';
@@ -140,10 +141,13 @@ function contextOf(context: RunnerContext, attempt: DurableAttempt, defaults: St
       throw new DoNotRetry('a durable run cannot add parts if it is a shard or a part without as_job');
     return attempt.isInStep ? context.addParts(parts) : attempt.addParts(() => context.addParts(parts));
   };
-  const runParts = durableBatches(context as JobContext, attempt, ownStep);
+  const runBatch = durableBatches(context as JobContext, attempt, ownStep);
+  const runParts: DurableContext['runParts'] = (name, parts, options) =>
+    runBatch(name, parts, options).catch(invalid.reject);
   Object.assign(own, {
     addParts: (parts) => addParts(parts).catch(invalid.reject),
-    runParts: (name, parts, options) => runParts(name, parts, options).catch(invalid.reject),
+    runParts,
+    runPart: partRunner(runParts),
   } satisfies Partial<DurableContext>);
   const get = (target: RunnerContext, name: PropertyKey): unknown =>
     Reflect.get(Object.hasOwn(own, name) ? own : target, name);

@@ -7,6 +7,7 @@ import { capText } from '../../../shared/text/cap-text.ts';
 import { truncatedKindOf } from '../../../shared/text/truncated.ts';
 import type { Clock } from '../../../shared/time/clock.ts';
 import type { TraceContext } from '../../../shared/trace/trace-context.ts';
+import { partRunner } from '../parts/one-part.ts';
 import type { OwnerCalls } from '../parts/owner-calls.ts';
 import { refuseUnnamedParts } from '../parts/refused-runs.ts';
 import { RunParts } from '../parts/run-parts.ts';
@@ -159,6 +160,10 @@ export class JobContext implements RunnerContext {
 
   get trace(): TraceContext | undefined {
     return this.#run.trace;
+  }
+
+  get runPart(): RunnerContext['runPart'] {
+    return partRunner(this.runParts);
   }
 
   get runParts(): RunnerContext['runParts'] {

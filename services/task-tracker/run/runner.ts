@@ -76,6 +76,12 @@ export type NamedPart = AsInput<NewPart>;
  */
 export type JobPart = AsInput<OrUndefined<NewStepJob>> & { name: string; as_job: true };
 
+/** A part of a type with a `result` schema. */
+export type TypedPart<Result> = JobPart & {
+  /** Type of the result. It exists only for the compiler. */
+  readonly '~result': Result;
+};
+
 /** Options of `runParts`. */
 export interface BatchOptions {
   /** Maximum number of its parts that have begun and not ended, up to 1,000. Default: no limit. */
@@ -166,6 +172,11 @@ export interface RunnerContext {
   readonly truncatedInputs: readonly string[];
   /** Shard to process. A job without shards is shard 0 of 1. */
   readonly shard: Shard;
+  /**
+   * Runs one other job, from `type.part`, and waits for it without a slot. Resolves with its result: typed if its type has
+   * a `result` schema, and otherwise as text. Rejects with PartFailed. It follows the rules of `runParts`.
+   */
+  readonly runPart: { <Result>(part: TypedPart<Result>): Promise<Result>; (part: JobPart): Promise<string> };
   /**
    * Runs parts, such as those of `type.part`, and waits for them without a slot. Reports every part that was ever given
    * under this `name`, also by earlier attempts. A part whose name has succeeded does not run again. Failed parts

@@ -20,6 +20,7 @@ export const uses: Record<keyof RunnerContext, Runner> = {
   inputs: ({ inputs }) => inputs,
   truncatedInputs: ({ truncatedInputs }) => truncatedInputs,
   shard: ({ shard }) => shard,
+  runPart: ({ runPart }) => runPart({ name: 'one', as_job: true, type: 'part' }),
   runParts: async ({ runParts }) => (await runParts('none', [])).failed,
   addParts: ({ addParts }) => addParts([{ name: '1', type: 'part' }]),
   save: ({ save }) => save({ at: new Date(0) }),

@@ -17,6 +17,7 @@ from .._durable.items import Received, StepOptions
 from .._durable.steps import Steps
 from .._durations import Duration
 from .._ended_parts import EndedParts
+from .._one_part import Part, batch_name, only_result
 from .._task import Task
 from .._threads import off_loop
 from .._values import Json
@@ -51,6 +52,14 @@ class JobContext:
     async def asave(self, value: object) -> None:
         """Like `save`, without blocking the event loop."""
         await off_loop(lambda: self.save(value))
+
+    def run_part[Result](self, part: Part[Result]) -> Result:
+        """Runs one other job from `Job.part`, waits without a slot, and returns its result. Raises PartFailed."""
+        return only_result(part, self.run_parts(batch_name(part), [part]))
+
+    async def arun_part[Result](self, part: Part[Result]) -> Result:
+        """Like `run_part`, without blocking the event loop."""
+        return only_result(part, await self.arun_parts(batch_name(part), [part]))
 
     def _run_parts(self, name: str, parts: Iterable[Mapping[str, Any]], *, max_parallel: int = 0) -> EndedParts:
         """Runs parts from `Job.part`, and waits for them without a slot. A durable job calls it outside of steps."""

@@ -11,6 +11,7 @@ from .._durable.journal import Journal
 from .._durable.steps import Steps
 from .._errors import UnknownMembers, UnreadablePayload
 from .._jobs import is_schedule
+from .._one_part import Part
 from .._own_tasks import package_of
 from .._ended_parts import PartResult
 from .._task import Task
@@ -82,9 +83,13 @@ class Job[**Arguments, Returned, Result]:
         fields = self._new_job(args, kwargs)._fields if args or kwargs else self._fields
         return Step(step_fields(fields, self._defaults), self._signature)
 
-    def part(self, name: str, /, *args: Arguments.args, **kwargs: Arguments.kwargs) -> Json:
-        """Returns a part for `run_parts`, with the group, key and retries of this job. Its name is unique in a run."""
-        return {**step_fields(self._new_job(args, kwargs)._fields, self._defaults), "name": name, "as_job": True}
+    def part(self, name: str, /, *args: Arguments.args, **kwargs: Arguments.kwargs) -> Part[Result]:
+        """Returns a part for `run_part` or `run_parts`, with the group, key and retries of this job.
+
+        Its name is unique in a run.
+        """
+        fields = step_fields(self._new_job(args, kwargs)._fields, self._defaults)
+        return Part({**fields, "name": name, "as_job": True}, self.result)
 
     def run(self, instance_id: str) -> Run[Result]:
         """Returns the run with a stored id. It makes no call."""

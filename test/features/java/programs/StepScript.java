@@ -66,6 +66,7 @@ public record StepScript(JobContext job, List<EndedParts> kept) {
           case "step" -> List.of(step(operation));
           case "signal" -> outputOf(job.waitFor(operation.name, length, operation.names));
           case "message" -> outputOf(job.receive(operation.name, length, operation.names));
+          case "part" -> List.of(job.runPart(TestProgram.partDoing(operation.name, operation.text), String.class));
           case "parts" -> List.of(runParts(operation));
           case "failed" -> List.of(kept.getLast().failed() + " failed");
           case "try" -> attempt(operation);

@@ -157,6 +157,7 @@ public class TestProgram {
         yield done(job, period.from().toEpochMilli() + " " + period.until().toEpochMilli() + " " + period.date());
       }
       case "batches" -> done(job, runBatches(job, action.text.lines().toList()));
+      case "call" -> done(job, callPart(job, action));
       case "keyed" -> done(job, runKeyed(job, action));
       case "follow" -> done(job, follow(job, action));
       case "overrides" -> done(job, submitOverrides(job));
@@ -241,6 +242,19 @@ public class TestProgram {
       results.addAll(job.runParts(name, List.of(part)).results(String.class));
     }
     return String.join("\n", results);
+  }
+
+  static JobPart partDoing(String name, String action) {
+    return JobType.of("obey", Action.class).part(name, new Action(action, "41", null, null));
+  }
+
+  static String callPart(JobContext job, Action action) {
+    try {
+      return String.valueOf(job.runPart(partDoing(job.taskId() + "-part", action.text), Integer.class) + 1);
+    } catch (PartFailedException error) {
+      if (action.count == 1) return "caught " + error.part();
+      throw error;
+    }
   }
 
   static String runKeyed(JobContext job, Action action) {

@@ -6,6 +6,7 @@ import { JobClient, type NewJob } from '../../../../services/job-client/index.ts
 import {
   durable,
   Outcome,
+  PartFailed,
   RetryLater,
   type Runner,
   type RunnerContext,
@@ -131,6 +132,16 @@ async function submitOverrides({ runParts }: RunnerContext): Promise<string> {
   return failed === 1 ? 'submitted' : 'the part has not failed';
 }
 
+async function callPart({ runPart, job }: RunnerContext, { text, count }: Action): Promise<string> {
+  const numbered = jobType({ type: 'obey', node_group: group, result: z.number() });
+  try {
+    return String((await runPart(numbered.part(`${job.taskId}-part`, { do: text, text: '41' }))) + 1);
+  } catch (error) {
+    if (count === 1 && error instanceof PartFailed) return `caught ${error.part}`;
+    throw error;
+  }
+}
+
 async function editType({ text, count }: Action): Promise<string> {
   const client = new JobClient(clientOptions);
   await client.limits.setGroup({
@@ -159,6 +170,7 @@ const actions: Record<string, (context: RunnerContext, action: Action) => unknow
   period: ({ period }) => `${period?.from.getTime()} ${period?.until.getTime()} ${period?.date}`,
   cut: () => cutText,
   follow,
+  call: callPart,
   overrides: submitOverrides,
   edit: (_, action) => editType(action),
   waits: (context, { count }) => waitForMany(context, count),

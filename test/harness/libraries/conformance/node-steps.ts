@@ -48,6 +48,10 @@ export class ScriptRun {
         const got = await wait(operation.name, operation.names, operation.ms);
         return [got ? `${got.name}=${got.value}` : 'timeout'];
       }
+      case 'part': {
+        const payload = JSON.stringify({ do: operation.text, text: '41' });
+        return [await this.#context.runPart({ name: operation.name, as_job: true, type: 'obey', payload })];
+      }
       case 'parts':
         return [await this.#runParts(operation.name, operation.parts)];
       case 'unread':

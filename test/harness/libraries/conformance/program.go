@@ -134,6 +134,16 @@ func runBatches(ctx context.Context, job *lts.Job[action]) (string, error) {
 	return strings.Join(lines, "\n"), nil
 }
 
+func callPart(ctx context.Context, job *lts.Job[action]) (string, error) {
+	var number int
+	part := lts.Define[action](options.Group, "obey").Part(job.Fields.TaskId+"-part", action{Do: job.Payload.Text, Text: "41"})
+	err := job.RunPart(ctx, part, &number)
+	if failed, ok := errors.AsType[*lts.PartError](err); ok && job.Payload.Count == 1 {
+		return "caught " + failed.Part, nil
+	}
+	return strconv.Itoa(number + 1), err
+}
+
 func runKeyed(ctx context.Context, job *lts.Job[action]) (string, error) {
 	var parts []lts.Part
 	for at, key := range strings.Split(job.Payload.Text, "\n") {
@@ -216,6 +226,8 @@ func obey(ctx context.Context, job *lts.Job[action]) (string, error) {
 			write(fmt.Sprintf("%d %s", number, text))
 		}
 		job.Progress(0.5, "")
+	case "call":
+		return callPart(ctx, job)
 	case "keyed":
 		return runKeyed(ctx, job)
 	case "overrides":

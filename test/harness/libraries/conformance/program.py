@@ -15,7 +15,7 @@ from datetime import timedelta
 from typing import Any, NoReturn
 
 from light_task_scheduler import (
-    App, BatchFailed, Client, DoNotRetry, LtsError, RetryLater, Sleep, Stopped, Task, current_job,
+    App, BatchFailed, Client, DoNotRetry, LtsError, PartFailed, RetryLater, Sleep, Stopped, Task, current_job,
 )
 from program_steps import add_steps_job
 
@@ -93,6 +93,20 @@ def keyed(task: Task, action: Any) -> str:
     given = [{"name": f"keyed-{at}", "limit_key": key, **held} for at, key in enumerate(action["text"].split("\n"))]
     task.run_parts("keyed", given, max_parallel=action["count"])
     return "ended"
+
+
+def numbered(do: str, text: str) -> int:
+    raise NotImplementedError
+
+
+def call(task: Task, action: Any) -> str:
+    part = App(client, options["group"]).job("obey")(numbered).part(f"{task.job['task_id']}-part", action["text"], "41")
+    try:
+        return str(task.run_part(part) + 1)
+    except PartFailed as error:
+        if action["count"] == 1:
+            return f"caught {error.part}"
+        raise
 
 
 def overrides(task: Task, action: Any) -> str:
@@ -174,6 +188,7 @@ actions: dict[str, Callable[[Task, Any], object]] = {
     "signals": lambda task, action: ",".join(task.signals[name] for name in action["text"].split("\n")),
     "batches": batches,
     "keyed": keyed,
+    "call": call,
     "overrides": overrides,
     "edit": edit,
     "waits": waits,

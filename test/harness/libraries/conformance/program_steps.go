@@ -76,6 +76,10 @@ func (r scriptRun) perform(ctx context.Context, op operation) ([]string, error) 
 		return []string{got.Name + "=" + got.Value}, err
 	case "failed":
 		return []string{fmt.Sprint(r.kept.Failed(), " failed")}, nil
+	case "part":
+		var result string
+		err := r.RunPart(ctx, lts.Define[action](options.Group, "obey").Part(op.Name, action{Do: op.Text, Text: "41"}), &result)
+		return []string{result}, err
 	case "parts", "unread":
 		return r.runParts(ctx, op)
 	case "try":

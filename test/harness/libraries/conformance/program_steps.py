@@ -8,7 +8,9 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
-from light_task_scheduler import App, DoNotRetry, EndedParts, Received, StepFailed, StepOptions, current_job
+from light_task_scheduler import (
+    App, Client, DoNotRetry, EndedParts, Part, Received, StepFailed, StepOptions, current_job,
+)
 
 
 class Script:
@@ -56,6 +58,13 @@ def parts_of(batch: Any) -> list[dict[str, object]]:
     return [{"name": name, "type": "obey", "payload_json": action} for name, action in batch["parts"].items()]
 
 
+def part_of(op: Any, group: str) -> Part[str]:
+    def obey(do: str, text: str) -> str:
+        raise NotImplementedError
+
+    return App(Client(), group).job("obey")(obey).part(op["name"], op["text"], "41")
+
+
 def step_output(step: Any, result: Any) -> list[str]:
     return [str(len(result) if "size" in step else result)]
 
@@ -88,6 +97,8 @@ class PlainScript(Script):
         if kind in ("signal", "message"):
             wait = run.wait_for if kind == "signal" else run.receive
             return wait_output(wait(op["name"], op["names"], op["ms"] / 1000))
+        if kind == "part":
+            return [run.run_part(part_of(op, run.job["node_group"]))]
         if kind == "parts":
             return batch_output(run.run_parts(op["name"], parts_of(op)))
         if kind == "unread":
@@ -128,6 +139,8 @@ class AsyncScript(Script):
         if kind in ("signal", "message"):
             wait = run.await_for if kind == "signal" else run.areceive
             return wait_output(await wait(op["name"], op["names"], op["ms"] / 1000))
+        if kind == "part":
+            return [await run.arun_part(part_of(op, run.job["node_group"]))]
         if kind == "parts":
             return batch_output(await run.arun_parts(op["name"], parts_of(op)))
         if kind == "unread":

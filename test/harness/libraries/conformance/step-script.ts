@@ -39,6 +39,8 @@ export type Operation =
   | { op: 'signal' | 'message'; name: string; names: string[]; ms: number }
   /** Runs a batch of parts of type `obey`. The output is "NAME=RESULT" of all, sorted and joined by "+". Throws if one has failed. */
   | { op: 'parts'; name: string; parts: Record<string, object> }
+  /** Runs with `runPart` one part of type `obey`, which does `text` with the text "41". The output is its result. */
+  | { op: 'part'; name: string; text: string }
   /** Runs such a batch, and keeps its summary without reading it. It has no output. */
   | { op: 'unread'; name: string; parts: Record<string, object> }
   /** Reads the kept summary. The output is "NUMBER failed". */

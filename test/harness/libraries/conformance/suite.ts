@@ -58,6 +58,8 @@
  *     signals  [names] returns the values of the signals that the lines of `text` name, joined by commas
  *     batches  [batches] runs a batch for each line of `text`, with that name and one part `member-NUMBER`, from 0, that returns
  *              the name. It returns the results of all batches, one a line
+ *     call     [batches] runs with `runPart` the part TASK_ID-part, which does `text` with the text "41". It reads the result as a
+ *              number, and returns that plus 1. With `count` 1 it catches the part's failure, and returns "caught PART"
  *     keyed    [batches] runs one batch with the max_parallel `count`, or none if that is 0. Each line of `text` is the limit key
  *              of a part `keyed-NUMBER`, from 0, that is a job with `hold`. It returns "ended"
  *     overrides  [batches] submits typed jobs of `retried` that throw: `own-zero` with 0 retries and the timeout 0, `own-once`
@@ -82,6 +84,7 @@ import { durableCases } from './durable-cases.ts';
 import { faultCases } from './fault-cases.ts';
 import { followCases } from './follow-cases.ts';
 import { nameCases } from './name-cases.ts';
+import { partCases } from './part-cases.ts';
 import { runnerCases } from './runner-cases.ts';
 import { olderRelease, Server } from './server.ts';
 import { Stage } from './stage.ts';
@@ -99,6 +102,7 @@ const allCases = [
   ...faultCases,
   ...runnerCases,
   ...typeCases,
+  ...partCases,
   ...nameCases,
   ...followCases,
   ...durableCases,

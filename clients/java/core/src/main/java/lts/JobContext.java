@@ -223,6 +223,22 @@ public final class JobContext {
   }
 
   /**
+   * Runs one other job, waits without a slot, and returns its result. It is {@link #runParts(String, Iterable)} with one part, under
+   * the name of that part. Throws {@link PartFailedException}.
+   */
+  public <R> R runPart(JobPart part, Class<R> resultType) {
+    var ends = runParts(part.name(), List.of(part)).results().limit(2).toList();
+    if (ends.size() != 1) throw new DoNotRetry("part " + part.name() + " has the name of a batch; give it another name");
+    if (!ends.getFirst().succeeded()) throw new PartFailedException(ends.getFirst());
+    return ends.getFirst().result(resultType);
+  }
+
+  /** Runs one other job whose result is not needed. */
+  public void runPart(JobPart part) {
+    runPart(part, Void.class);
+  }
+
+  /**
    * Runs parts in parallel, and waits without a slot until all have ended. After a crash or a deployment the runner starts from the
    * top, and a part whose name is known does not run again. Throws a CancellationException if the attempt must stop.
    *

@@ -1,6 +1,6 @@
 package lts;
 
-/** A part for {@link JobContext#runParts}, from {@link JobType#part}. */
+/** A part for {@link JobContext#runPart} or {@link JobContext#runParts}, from {@link JobType#part}. */
 public final class JobPart {
   final NewJob job;
   private final String name;

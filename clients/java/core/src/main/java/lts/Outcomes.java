@@ -136,7 +136,7 @@ final class Outcomes {
   private static EndTaskRequest.Builder ofError(Throwable thrown, JobContext job) {
     var error = unwrapped(thrown);
     if (error instanceof StepFailedException failed) return of(ATTEMPT_OUTCOME_FAILED, failed.describe());
-    if (error instanceof DoNotRetry) return of(ATTEMPT_OUTCOME_FAILED, error.getMessage());
+    if (error instanceof DoNotRetry || error instanceof PartFailedException) return of(ATTEMPT_OUTCOME_FAILED, error.getMessage());
     if (error instanceof RetryLater later) return of(ATTEMPT_OUTCOME_LATER, later.getMessage()).setDelay(later.delayMs);
     if (error instanceof Sleep sleep) return ofSleep(sleep, job);
     return of(ATTEMPT_OUTCOME_EXCEPTION, describe(error));
