@@ -175,8 +175,10 @@ describe('log lines', () => {
       log.info('item', 0);
     });
     tracker.session.tasks([taskOf({})]);
-    await eventually(() => tracker.session.lines.length === 5);
-    expect(tracker.session.lines.map(({ text }) => text)).toEqual([
+    await eventually(() => tracker.session.results.length === 1);
+    // A short run's lines come with its result.
+    expect(tracker.session.lines).toEqual([]);
+    expect(tracker.session.results[0]?.logs.map(({ text }) => text)).toEqual([
       'shipped {"order":1}',
       'shipped {"order":"2","error":"Error: late"}',
       '[1,2]',
@@ -189,7 +191,8 @@ describe('log lines', () => {
     const dataDir = folder();
     const tracker = await fakeTracker({ acksLogs: false });
     const first = await startWorker(tracker, ({ log }) => log.info('kept'), { dataDir, nodeId: 'n1' });
-    tracker.session.tasks([taskOf({})]);
+    // Only a first attempt sends its lines with its result.
+    tracker.session.tasks([{ ...taskOf({}), attempt: 2 }]);
     await eventually(() => tracker.session.lines.length === 1);
     await restart(tracker);
     await eventually(() => tracker.session.lines.length === 1);

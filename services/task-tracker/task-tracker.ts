@@ -189,6 +189,7 @@ export class TaskTracker {
       ...shared,
       runners: withCuts(table, settings.coordinator ? 'any' : settings.cutTypes),
       claims,
+      slots: settings.workThreads,
       stopWaitMs: settings.stopWaitMs,
       calls: this.#calls,
       tracer: api && new Tracer(api),

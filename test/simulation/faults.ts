@@ -49,14 +49,20 @@ export class Faults {
     for (const wall of this.#world.walls) wall.set(0);
   }
 
+  /** Causes one fault now, unless the faults are over. */
+  strike(): void {
+    if (this.#world.scheduler.now >= this.#endsAt) return;
+    const [name, strike] = this.#random.pick(this.#kinds);
+    this.#world.trace(`FAULT ${name}`);
+    strike();
+  }
+
   #next(): void {
     const { scheduler, settings } = this.#world;
     const inMs = this.#random.between(0, 2 * settings.faultEveryMs);
     if (scheduler.now + inMs >= this.#endsAt) return;
     scheduler.after(inMs, 'fault', () => {
-      const [name, strike] = this.#random.pick(this.#kinds);
-      this.#world.trace(`FAULT ${name}`);
-      strike();
+      this.strike();
       this.#next();
     });
   }

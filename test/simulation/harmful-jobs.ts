@@ -77,7 +77,7 @@ export class HarmfulJobs {
       for (const { handle, key } of node.attempts.runningAttempts) {
         const arrival = arrivals.get(handle) ?? step;
         arrivals.set(handle, arrival);
-        if (handle > runner.lastBegun && step - arrival >= stepsUntilReturn)
+        if (!runner.claims.isClaimed(handle) && step - arrival >= stepsUntilReturn)
           history.violate(18, `${process.name} is blocked and keeps ${key}, which has not begun`);
       }
       this.#checkNoStarts(worker, startsBySession, step);

@@ -4,6 +4,7 @@ import type { AttemptOutcome } from '../../services/job-tracker/store/instance-s
 import type { CommitBatch } from '../../services/job-tracker/store/queue-store.ts';
 import type { Finish, Outcome } from '../../services/job-tracker/store/transitions.ts';
 import { isManual } from '../../services/job-tracker/store/task-key.ts';
+import { AheadChecks } from './ahead-checks.ts';
 import { KeyChecks } from './key-checks.ts';
 import { LeaseChecks } from './lease-checks.ts';
 import { LimitChecks } from './limit-checks.ts';
@@ -41,6 +42,7 @@ export class History {
   readonly limits = new LimitChecks((message) => this.violate(0, message));
   readonly keys = new KeyChecks((message) => this.violate(0, message));
   readonly leases = new LeaseChecks((promise, message) => this.violate(promise, message));
+  readonly ahead = new AheadChecks((promise, message) => this.violate(promise, message));
   readonly #placements = new PlacementChecks((message) => this.violate(0, message));
 
   readonly #graceMs: number;
@@ -115,6 +117,7 @@ export class History {
    */
   began(id: string, attempt: number, fence: number, worker: number, waits: boolean): void {
     this.record({ kind: 'start', id, attempt, fence, pid: worker, waits });
+    this.ahead.began(id, fence);
     const ackedAt = this.#cancelAckedAt.get(id) ?? Number.POSITIVE_INFINITY;
     if ((this.#sentAt.get(`${id}/${attempt}`) ?? 0) > ackedAt)
       this.violate(10, `attempt ${attempt} of ${id} was sent after its cancel was acked, and ran`);
@@ -160,6 +163,7 @@ export class History {
     this.refusals.committed(transitions, outcomes);
     this.limits.committed({ epochs, transitions }, outcomes, tables, now);
     this.keys.committed(tables);
+    this.ahead.committed(transitions, outcomes, tables);
     this.#placements.committed({ epochs, transitions }, outcomes, tables);
     for (const [i, outcome] of outcomes.entries()) {
       const t = transitions[i];

@@ -64,9 +64,9 @@ async function play(from: number, count: number, write: ((line: string) => void)
   return failed === 0 ? 0 : 1;
 }
 
-function describe({ seed, violations, hash, events, jobs, runs, virtualMs }: Run): string {
+function describe({ seed, violations, hash, events, jobs, runs, ahead, virtualMs }: Run): string {
   const lines = violations.map(({ promise, message }) => `  promise ${promise}: ${message}\n`);
-  return `seed ${seed}: ${violations.length === 0 ? 'green' : 'FAILED'}, ${jobs} jobs, ${runs} runs of schedules, ${events} steps, ${Math.round(virtualMs / 1_000)} s of virtual time, trace ${hash}\n${lines.join('')}`;
+  return `seed ${seed}: ${violations.length === 0 ? 'green' : 'FAILED'}, ${jobs} jobs, ${runs} runs of schedules, ${ahead.sent} tasks ahead (${ahead.returned} returned, ${ahead.lost} lost), ${events} steps, ${Math.round(virtualMs / 1_000)} s of virtual time, trace ${hash}\n${lines.join('')}`;
 }
 
 try {

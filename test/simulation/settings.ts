@@ -40,6 +40,8 @@ export interface Settings {
   hasWrongTrackers: boolean;
   /** Whether jobs block and kill their workers. */
   hasHarmfulJobs: boolean;
+  /** Whether bursts of short jobs come, which are sent ahead. */
+  hasShortJobs: boolean;
   /** Very small sizes, so that trackers have most ready rows only in the store. */
   fewRows: TestSizes | undefined;
 }
@@ -48,6 +50,9 @@ export interface Settings {
 const dayMs = 86_000_000;
 
 export const firstSeedWithPollers = 200;
+
+/** From this seed on, two of each four have bursts of short jobs. */
+export const firstSeedWithShortJobs = 100;
 
 /** Of each hundred seeds, ten from each of these on have that fault of the store. */
 export const firstSeedWith = { rewind: 80, 'cut-off': 90 } as const;
@@ -71,6 +76,7 @@ export function settingsOf(seed: number): Settings {
     hasWrongTrackers: seed % 100 >= firstSeedWithWrongTrackers && seed % 100 < firstSeedWithWrongTrackers + 10,
     hasPollers: seed >= firstSeedWithPollers,
     hasHarmfulJobs: seed % 100 >= firstSeedWithHarmfulJobs && seed % 100 < firstSeedWithHarmfulJobs + 20,
+    hasShortJobs: seed >= firstSeedWithShortJobs && seed % 4 < 2,
     partitions,
     groups,
     workersPerGroup: partitions === 1 ? random.int(2, 4) : 1,

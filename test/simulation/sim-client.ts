@@ -71,10 +71,10 @@ export class SimClient {
     for (const group of this.#world.groups) this.#submit([this.#make(group)]);
   }
 
-  /** Submits this job now. */
-  submit(job: SimJob): void {
-    this.#world.jobs.set(job.id, job);
-    this.#submit([job]);
+  /** Submits these jobs now. */
+  submit(...jobs: SimJob[]): void {
+    for (const job of jobs) this.#world.jobs.set(job.id, job);
+    this.#submit(jobs);
   }
 
   #loadLater(): void {
@@ -95,8 +95,7 @@ export class SimClient {
   #act(): void {
     const { groups, settings } = this.#world;
     if (this.#random.chance(settings.scheduleShare)) return this.schedules.act();
-    if (this.#random.chance(0.1) && this.#sent.length > 0)
-      return this.#cancel(this.#random.pick(this.#sent.slice(-20)));
+    if (this.#random.chance(0.1) && this.#sent.length > 0) return this.cancel(this.#random.pick(this.#sent.slice(-20)));
     // Repeats a whole batch as if its answer had been lost.
     if (this.#random.chance(0.08) && this.#sent.length > 0)
       return this.#send(this.#sent.slice(-this.#random.int(1, 4)), false);
@@ -104,8 +103,12 @@ export class SimClient {
     this.#submit(Array.from({ length: burst }, () => this.#make(this.#random.pick(groups))));
   }
 
+  newId(): string {
+    return this.#newId(this.#clock.now());
+  }
+
   #make(nodeGroup: string): SimJob {
-    const job = makeJob(this.#random, this.#newId(this.#clock.now()), nodeGroup, this.#group, this.#clock.now(), 6);
+    const job = makeJob(this.#random, this.newId(), nodeGroup, this.#group, this.#clock.now(), 6);
     this.#world.jobs.set(job.id, job);
     this.#sent.push(job);
     return job;
@@ -162,7 +165,7 @@ export class SimClient {
     this.#world.history.answered(job.id, String(outcome), 'times' in job ? undefined : job);
   }
 
-  #cancel(job: SimJob): void {
+  cancel(job: SimJob): void {
     const byTask = this.#random.chance(0.2);
     const target = byTask ? { task_id: job.taskId } : { instance_id: job.id };
     this.#sending++;

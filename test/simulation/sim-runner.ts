@@ -1,3 +1,4 @@
+import { SlotQueue } from '../../services/task-tracker/run/slot-queue.ts';
 import { EndedBatchWriter } from '../../services/task-tracker/report/ended-batch.ts';
 import type { AbortReason, ToMain, ToStream } from '../../services/task-tracker/session/messages.ts';
 import { readTasks } from '../../services/task-tracker/session/task-batch.ts';
@@ -32,8 +33,7 @@ const later: RunPlan = { durationMs: 5, outcome: 'SUCCESS', retryInMs: 0, stubbo
 /** The thread of a worker that runs tasks. It spends virtual time, records starts and ends, and reports results. */
 export class SimRunner {
   readonly claims = new TaskClaims();
-  /** Handle of the last run that has begun. */
-  lastBegun = 0;
+  readonly #queue: SlotQueue<{ facts: TaskFacts; job: Buffer }>;
   readonly #world: World;
   readonly #process: Process;
   readonly #clock: NodeClock;
@@ -50,11 +50,12 @@ export class SimRunner {
     world: World,
     process: Process,
     clock: NodeClock,
-    number: number,
+    { number, slots }: { number: number; slots: number },
     send: (message: ToStream) => void,
     ownerOf: () => string | undefined,
   ) {
     this.#ownerOf = ownerOf;
+    this.#queue = new SlotQueue(slots, this.claims);
     this.#world = world;
     this.#process = process;
     this.#clock = clock;
@@ -77,8 +78,10 @@ export class SimRunner {
   }
 
   take(message: ToMain): void {
-    if (message.kind === 'tasks') readTasks(message.tasks, (facts, job) => this.#begin(facts, job));
-    else if (message.kind === 'abort') this.#abort(message.handles, message.why);
+    if (message.kind === 'tasks') {
+      readTasks(message.tasks, (facts, job) => this.#queue.add({ facts, job }));
+      this.#fillSlots();
+    } else if (message.kind === 'abort') this.#abort(message.handles, message.why);
     else if (message.kind === 'steps') this.#news.take(message.steps);
     else if (message.kind === 'connected') this.#news.requestPoll();
     else if (message.kind === 'pulse') this.#send({ kind: 'alive' });
@@ -86,10 +89,18 @@ export class SimRunner {
       this.#world.history.violate(0, `${this.#process.name} was asked to end: ${message.message}`);
   }
 
+  #fillSlots(): void {
+    for (let task = this.#queue.take(); task !== undefined; task = this.#queue.take())
+      this.#begin(task.facts, task.job);
+  }
+
+  #freeSlot(handle: number): void {
+    this.#queue.free(handle);
+    this.#fillSlots();
+  }
+
   #begin(facts: TaskFacts, bytes: Buffer): void {
     const { handle, instanceId, attempt, fencingToken } = facts;
-    if (!this.claims.begin(handle)) return;
-    this.lastBegun = handle;
     const job = decodeJob(bytes);
     const schedule = this.#world.scheduleHistory.madeBy.get(instanceId);
     if (job.instance_id !== instanceId && job.instance_id !== schedule?.id && !job.parent)
@@ -153,7 +164,10 @@ export class SimRunner {
       ...{ world: this.#world, process: this.#process, clock: this.#clock, news: this.#news },
       ownerOf: this.#ownerOf,
     };
-    const onWaiting = (): void => this.#send({ kind: 'waits', handle, canHandOver: true });
+    const onWaiting = (): void => {
+      this.#send({ kind: 'waits', handle, canHandOver: true });
+      this.#freeSlot(handle);
+    };
     const run = async (): Promise<RunPlan['outcome']> => {
       if (!job.workflow && !job.sharding)
         return runParts(around, facts, job, stop.signal, onWaiting).then(() => plan.outcome);
@@ -207,8 +221,9 @@ export class SimRunner {
     this.#send({
       kind: 'report',
       ended: ended.finish(),
-      lines: facts.attempt === 2 ? [line] : undefined,
+      lines: facts.attempt <= 2 ? [line] : undefined,
       progress: undefined,
     });
+    this.#freeSlot(handle);
   }
 }

@@ -70,7 +70,7 @@ export class SimWorker {
         this.process,
       );
     const ownerOf = (): string | undefined => this.#router.ownerOf(place.nodeGroup);
-    this.runner = new SimRunner(world, this.process, this.#clock, number, send, ownerOf);
+    this.runner = new SimRunner(world, this.process, this.#clock, { number, slots: place.workThreads }, send, ownerOf);
     this.node = new WorkerNode({
       hello: {
         node_id: place.nodeId,

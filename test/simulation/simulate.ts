@@ -1,10 +1,12 @@
 import { heldUntil } from '../../services/job-tracker/store/schedule-store.ts';
 import type { Violation } from '../checker/check-history.ts';
+import type { AheadChecks } from './ahead-checks.ts';
 import { Faults } from './faults.ts';
 import { HarmfulJobs } from './harmful-jobs.ts';
 import { compareMemory, leftovers } from './memory-checks.ts';
 import { Operators } from './operators.ts';
 import { settingsOf } from './settings.ts';
+import { startShortJobs } from './short-jobs.ts';
 import { startPollers } from './sim-poller.ts';
 import { sessionMs } from './sim-registry.ts';
 import { startStoreFaults } from './store-faults.ts';
@@ -24,6 +26,7 @@ export interface Run {
   runs: number;
   /** Numbers of attempts that were handed out to polls, and that were lost with their leases. */
   polled: { handedOut: number; lost: number };
+  ahead: AheadChecks['counts'];
   virtualMs: number;
 }
 
@@ -65,6 +68,7 @@ async function play(seed: number, write?: (line: string) => void): Promise<Run> 
   const faults = new Faults(world);
   const operators = new Operators(world);
   if (settings.hasPollers) startPollers(world);
+  if (settings.hasShortJobs) startShortJobs(world, () => faults.strike());
   if (settings.storeFault !== undefined) startStoreFaults(world);
   if (settings.hasWrongTrackers) startWrongTrackers(world);
   if (settings.hasHarmfulJobs) new HarmfulJobs(world).start();
@@ -80,6 +84,7 @@ async function play(seed: number, write?: (line: string) => void): Promise<Run> 
     jobs: history.acked.size,
     runs: world.scheduleHistory.madeBy.size,
     polled: history.leases.counts,
+    ahead: history.ahead.counts,
     virtualMs: scheduler.now,
   };
 }

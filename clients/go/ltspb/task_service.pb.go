@@ -102,8 +102,8 @@ type TakeTasksRequest struct {
 	Shards bool `protobuf:"varint,6,opt,name=shards,proto3" json:"shards,omitempty"`
 	// Release of the code that the caller runs, such as 2.3.1, for display. Up to 128 characters.
 	Release string `protobuf:"bytes,7,opt,name=release,proto3" json:"release,omitempty"`
-	// Maximum number of tasks in the reply, up to 100. 0 means 1. Ask only for as many as can begin at once, because all
-	// leases run from the reply.
+	// Maximum number of tasks in the reply, up to 1,000. 0 means 1, unless `held` is set. Ask only for as many as can begin
+	// at once, because all leases run from the reply.
 	MaxTasks int32 `protobuf:"varint,8,opt,name=max_tasks,json=maxTasks,proto3" json:"max_tasks,omitempty"`
 	// Maximum time to wait for a task, in milliseconds, from 0 to 10,000. Unset means 10,000. After a very short wait the
 	// reply can be empty although jobs are ready.
@@ -124,7 +124,11 @@ type TakeTasksRequest struct {
 	JournalChunks bool `protobuf:"varint,16,opt,name=journal_chunks,json=journalChunks,proto3" json:"journal_chunks,omitempty"`
 	// Rules and limits of the caller's types, the same in each call. List also those without any, so that a rule which the
 	// code has dropped no longer applies.
-	TypeRules     []*TypeRules `protobuf:"bytes,17,rep,name=type_rules,json=typeRules,proto3" json:"type_rules,omitempty"`
+	TypeRules []*TypeRules `protobuf:"bytes,17,rep,name=type_rules,json=typeRules,proto3" json:"type_rules,omitempty"`
+	// Asks for short tasks ahead, beyond `max_tasks`: see `begin_within` in Task. It is the number of such tasks that
+	// wait for a slot of the caller, which may be 0. Set it only in an exchange with ends, while no other poll of the caller
+	// is open. To return a task, end it as INTERRUPTED with `not_begun`.
+	Held          *int32 `protobuf:"varint,18,opt,name=held,proto3,oneof" json:"held,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -276,6 +280,13 @@ func (x *TakeTasksRequest) GetTypeRules() []*TypeRules {
 		return x.TypeRules
 	}
 	return nil
+}
+
+func (x *TakeTasksRequest) GetHeld() int32 {
+	if x != nil && x.Held != nil {
+		return *x.Held
+	}
+	return 0
 }
 
 // A sign of life of one attempt.
@@ -433,8 +444,10 @@ type EndTaskRequest struct {
 	Result *string `protobuf:"bytes,14,opt,name=result,proto3,oneof" json:"result,omitempty"`
 	// With SUCCESS: the size of a value of more than 1 MiB, in place of `result`.
 	OversizedBytes *int64 `protobuf:"varint,15,opt,name=oversized_bytes,json=oversizedBytes,proto3,oneof" json:"oversized_bytes,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Time for which the job's code has run, in milliseconds. Tasks of a type are sent ahead only if it is short.
+	RanFor        *int64 `protobuf:"varint,16,opt,name=ran_for,json=ranFor,proto3,oneof" json:"ran_for,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *EndTaskRequest) Reset() {
@@ -572,6 +585,13 @@ func (x *EndTaskRequest) GetOversizedBytes() int64 {
 	return 0
 }
 
+func (x *EndTaskRequest) GetRanFor() int64 {
+	if x != nil && x.RanFor != nil {
+		return *x.RanFor
+	}
+	return 0
+}
+
 // The reports of one caller, and its poll. The items leave `node_group` and `node_id` out.
 type ExchangeTasksRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -664,7 +684,9 @@ type ExchangeTasksResponse struct {
 	// One answer for each extension, in their order.
 	Extends []*ExchangeAnswer `protobuf:"bytes,3,rep,name=extends,proto3" json:"extends,omitempty"`
 	// Error of the poll. In a call without ends and extensions, it is the error of the call instead.
-	PollError     *ExchangeError `protobuf:"bytes,4,opt,name=poll_error,json=pollError,proto3" json:"poll_error,omitempty"`
+	PollError *ExchangeError `protobuf:"bytes,4,opt,name=poll_error,json=pollError,proto3" json:"poll_error,omitempty"`
+	// True if the caller must return all tasks that were sent ahead and have not begun.
+	Recall        bool `protobuf:"varint,5,opt,name=recall,proto3" json:"recall,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -725,6 +747,13 @@ func (x *ExchangeTasksResponse) GetPollError() *ExchangeError {
 		return x.PollError
 	}
 	return nil
+}
+
+func (x *ExchangeTasksResponse) GetRecall() bool {
+	if x != nil {
+		return x.Recall
+	}
+	return false
 }
 
 // The answer to one end or extension.
@@ -970,7 +999,7 @@ var File_ltspb_task_service_proto protoreflect.FileDescriptor
 
 const file_ltspb_task_service_proto_rawDesc = "" +
 	"\n" +
-	"\x18ltspb/task_service.proto\x12\x05ltspb\x1a\x14ltspb/instance.proto\x1a\x0fltspb/job.proto\x1a\x1altspb/worker_service.proto\"\xd9\x04\n" +
+	"\x18ltspb/task_service.proto\x12\x05ltspb\x1a\x14ltspb/instance.proto\x1a\x0fltspb/job.proto\x1a\x1altspb/worker_service.proto\"\xfb\x04\n" +
 	"\x10TakeTasksRequest\x12\x1d\n" +
 	"\n" +
 	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12\x17\n" +
@@ -992,11 +1021,13 @@ const file_ltspb_task_service_proto_rawDesc = "" +
 	"\fkept_endings\x18\x0f \x01(\bR\vkeptEndings\x12%\n" +
 	"\x0ejournal_chunks\x18\x10 \x01(\bR\rjournalChunks\x12/\n" +
 	"\n" +
-	"type_rules\x18\x11 \x03(\v2\x10.ltspb.TypeRulesR\ttypeRules\x1a<\n" +
+	"type_rules\x18\x11 \x03(\v2\x10.ltspb.TypeRulesR\ttypeRules\x12\x17\n" +
+	"\x04held\x18\x12 \x01(\x05H\x01R\x04held\x88\x01\x01\x1a<\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
-	"\x05_wait\"\x99\x02\n" +
+	"\x05_waitB\a\n" +
+	"\x05_held\"\x99\x02\n" +
 	"\x11ExtendTaskRequest\x12\x1d\n" +
 	"\n" +
 	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12\x17\n" +
@@ -1008,7 +1039,7 @@ const file_ltspb_task_service_proto_rawDesc = "" +
 	"\bprogress\x18\x06 \x01(\x01R\bprogress\x12\x12\n" +
 	"\x04text\x18\a \x01(\tR\x04text\x12\"\n" +
 	"\x04logs\x18\b \x03(\v2\x0e.ltspb.LogLineR\x04logs\x12\x18\n" +
-	"\awaiting\x18\t \x01(\bR\awaiting\"\xc0\x04\n" +
+	"\awaiting\x18\t \x01(\bR\awaiting\"\xea\x04\n" +
 	"\x0eEndTaskRequest\x12\x1d\n" +
 	"\n" +
 	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12\x17\n" +
@@ -1027,26 +1058,30 @@ const file_ltspb_task_service_proto_rawDesc = "" +
 	"\tend_cause\x18\f \x01(\x0e2\x0f.ltspb.EndCauseH\x00R\bendCause\x88\x01\x01\x12 \n" +
 	"\tlast_part\x18\r \x01(\tH\x01R\blastPart\x88\x01\x01\x12\x1b\n" +
 	"\x06result\x18\x0e \x01(\tH\x02R\x06result\x88\x01\x01\x12,\n" +
-	"\x0foversized_bytes\x18\x0f \x01(\x03H\x03R\x0eoversizedBytes\x88\x01\x01B\f\n" +
+	"\x0foversized_bytes\x18\x0f \x01(\x03H\x03R\x0eoversizedBytes\x88\x01\x01\x12\x1c\n" +
+	"\aran_for\x18\x10 \x01(\x03H\x04R\x06ranFor\x88\x01\x01B\f\n" +
 	"\n" +
 	"_end_causeB\f\n" +
 	"\n" +
 	"_last_partB\t\n" +
 	"\a_resultB\x12\n" +
-	"\x10_oversized_bytes\"\xda\x01\n" +
+	"\x10_oversized_bytesB\n" +
+	"\n" +
+	"\b_ran_for\"\xda\x01\n" +
 	"\x14ExchangeTasksRequest\x12\x1d\n" +
 	"\n" +
 	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12\x17\n" +
 	"\anode_id\x18\x02 \x01(\tR\x06nodeId\x12+\n" +
 	"\x04poll\x18\x03 \x01(\v2\x17.ltspb.TakeTasksRequestR\x04poll\x12)\n" +
 	"\x04ends\x18\x04 \x03(\v2\x15.ltspb.EndTaskRequestR\x04ends\x122\n" +
-	"\aextends\x18\x05 \x03(\v2\x18.ltspb.ExtendTaskRequestR\aextends\"\xcb\x01\n" +
+	"\aextends\x18\x05 \x03(\v2\x18.ltspb.ExtendTaskRequestR\aextends\"\xe3\x01\n" +
 	"\x15ExchangeTasksResponse\x12!\n" +
 	"\x05tasks\x18\x01 \x03(\v2\v.ltspb.TaskR\x05tasks\x12)\n" +
 	"\x04ends\x18\x02 \x03(\v2\x15.ltspb.ExchangeAnswerR\x04ends\x12/\n" +
 	"\aextends\x18\x03 \x03(\v2\x15.ltspb.ExchangeAnswerR\aextends\x123\n" +
 	"\n" +
-	"poll_error\x18\x04 \x01(\v2\x14.ltspb.ExchangeErrorR\tpollError\"~\n" +
+	"poll_error\x18\x04 \x01(\v2\x14.ltspb.ExchangeErrorR\tpollError\x12\x16\n" +
+	"\x06recall\x18\x05 \x01(\bR\x06recall\"~\n" +
 	"\x0eExchangeAnswer\x12*\n" +
 	"\x05error\x18\x01 \x01(\v2\x14.ltspb.ExchangeErrorR\x05error\x12\x19\n" +
 	"\bwas_over\x18\x02 \x01(\bR\awasOver\x12%\n" +

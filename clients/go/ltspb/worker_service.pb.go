@@ -57,6 +57,10 @@ type Task struct {
 	// Internal. Only for a type that ends with ".failed": true if another worker would get the job after the end cause
 	// UNREADABLE_PAYLOAD.
 	HasNextReader *bool `protobuf:"varint,13,opt,name=has_next_reader,json=hasNextReader,proto3,oneof" json:"has_next_reader,omitempty"`
+	// Above 0 if the task was sent ahead, without a free slot. Begin such tasks in their order when slots become free. Return
+	// one that has not begun after this many milliseconds, and all of them at a shutdown or a recall. A returned task
+	// counts as no attempt, so the same attempt can come again with a higher fencing token.
+	BeginWithin   int32 `protobuf:"varint,14,opt,name=begin_within,json=beginWithin,proto3" json:"begin_within,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -182,11 +186,18 @@ func (x *Task) GetHasNextReader() bool {
 	return false
 }
 
+func (x *Task) GetBeginWithin() int32 {
+	if x != nil {
+		return x.BeginWithin
+	}
+	return 0
+}
+
 var File_ltspb_worker_service_proto protoreflect.FileDescriptor
 
 const file_ltspb_worker_service_proto_rawDesc = "" +
 	"\n" +
-	"\x1altspb/worker_service.proto\x12\x05ltspb\x1a\x14ltspb/instance.proto\x1a\x0fltspb/job.proto\"\xde\x03\n" +
+	"\x1altspb/worker_service.proto\x12\x05ltspb\x1a\x14ltspb/instance.proto\x1a\x0fltspb/job.proto\"\x81\x04\n" +
 	"\x04Task\x12\x1f\n" +
 	"\vinstance_id\x18\x01 \x01(\tR\n" +
 	"instanceId\x12\x18\n" +
@@ -205,7 +216,8 @@ const file_ltspb_worker_service_proto_rawDesc = "" +
 	"\vkept_ending\x18\v \x01(\tR\n" +
 	"keptEnding\x12/\n" +
 	"\x13withheld_checkpoint\x18\f \x01(\bR\x12withheldCheckpoint\x12+\n" +
-	"\x0fhas_next_reader\x18\r \x01(\bH\x00R\rhasNextReader\x88\x01\x01B\x12\n" +
+	"\x0fhas_next_reader\x18\r \x01(\bH\x00R\rhasNextReader\x88\x01\x01\x12!\n" +
+	"\fbegin_within\x18\x0e \x01(\x05R\vbeginWithinB\x12\n" +
 	"\x10_has_next_readerB Z\x1elight-task-scheduler/lts/ltspbb\x06proto3"
 
 var (

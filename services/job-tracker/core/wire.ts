@@ -280,7 +280,7 @@ function wireRunPath(deps: Foundation & Peers, wiring: Wiring): RunPath {
     passMessages: (run) => passMessages({ ...deps, follow }, run),
   });
   const lost: LostAttempts = new LostAttempts(groups, settlement, directory, leases, clock, log);
-  return { ...path, lost, results: new ResultIntake(groups, pipeline, settlement, directory, lost, log) };
+  return { ...path, lost, results: new ResultIntake({ ...deps, settlement, lost, logs }) };
 }
 
 function wireWatches(deps: UpToRunPath): Watches {

@@ -1,3 +1,4 @@
+import { heldBy } from '../core/dispatch/ahead/choose-ahead.ts';
 import { Scrape } from '../../../shared/metrics/scrape.ts';
 import { isGood, type Registry } from '../../../shared/registry/registry.ts';
 import type { Admission } from '../core/admit/admission.ts';
@@ -96,8 +97,9 @@ export class TrackerMetrics {
       }
       const group = groups.groups.get(name);
       scrape.add('lts_jobs', [name, 'waiting'], group?.waiting ?? 0);
-      scrape.add('lts_jobs', [name, 'ready'], group?.readyCount ?? 0);
-      scrape.add('lts_jobs', [name, 'executing'], group?.executing ?? 0);
+      const held = heldBy(directory.ofGroup(name).all);
+      scrape.add('lts_jobs', [name, 'ready'], (group?.readyCount ?? 0) + held);
+      scrape.add('lts_jobs', [name, 'executing'], (group?.executing ?? 0) - held);
       scrape.add('lts_jobs_held_by_key', [name], group?.heldByKey ?? 0);
       scrape.add('lts_ready_oldest_age_seconds', [name], ageOf(group && oldestReadyAt(group), clock.now()));
       scrape.add('lts_group_paused', [name], group !== undefined && splitPause(group.gate.limits).isPaused);

@@ -9,6 +9,7 @@ import type { ExtendTaskRequest__Output } from '../../../shared/grpc/generated/l
 import type { TakeTasksRequest__Output } from '../../../shared/grpc/generated/lts/v1/TakeTasksRequest.ts';
 import { refuse } from '../../../shared/job/field-checks.ts';
 import type { Clock } from '../../../shared/time/clock.ts';
+import type { Polled } from '../core/dispatch/polling/polling-workers.ts';
 import type { RawTask } from '../core/dispatch/worker-session.ts';
 
 /** The single calls by which a worker that polls reports on an attempt. */
@@ -30,12 +31,12 @@ const unanswered = { error: errorOf(new LtsError('LOADING', 'the item is not sto
 export async function exchangeTasks(
   request: ExchangeTasksRequest__Output,
   reports: Reports,
-  take: (poll: TakeTasksRequest__Output) => Promise<RawTask[]>,
+  take: (poll: TakeTasksRequest__Output) => Promise<Polled>,
   clock: Clock,
 ): Promise<Exchanged> {
   checkSize(request);
   const { poll, ends, extends: extensions } = request;
-  if (ends.length + extensions.length === 0) return poll ? { tasks: await take(ofNode(request, poll)) } : {};
+  if (ends.length + extensions.length === 0) return poll ? take(ofNode(request, poll)) : {};
   const answer = async <Item extends Node, Answer>(
     call: (item: Item) => Promise<Answer>,
     item: Item,
@@ -52,8 +53,8 @@ export async function exchangeTasks(
   ];
   const answers = calls.map((): ExchangeAnswer => unanswered);
   const answered = Promise.all(calls.map(async (call, index) => (answers[index] = await call)));
-  const taken = poll ? await answer(take, { ...poll, wait: 0 }) : [];
-  const polled = 'error' in taken ? { tasks: [], poll_error: taken.error } : { tasks: taken };
+  const taken = poll ? await answer(take, { ...poll, wait: 0 }) : { tasks: [] };
+  const polled = 'error' in taken ? { tasks: [], poll_error: taken.error } : taken;
   await new Promise<void>((resolve) => {
     const timer = polled.tasks.length > 0 ? clock.after(maxTaskDelayMs, resolve) : undefined;
     void answered.then(() => resolve(timer?.cancel()));

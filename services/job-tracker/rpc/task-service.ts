@@ -20,8 +20,12 @@ import {
 } from '../core/complete/polled-attempts.ts';
 import { reportedOutcomes } from '../core/complete/reported-end.ts';
 import { checkTypeRules } from '../core/dispatch/declared-types.ts';
-import type { PollingWorkers, PollRequest } from '../core/dispatch/polling/polling-workers.ts';
-import type { RawTask } from '../core/dispatch/worker-session.ts';
+import {
+  maxPolledTasks,
+  type Polled,
+  type PollingWorkers,
+  type PollRequest,
+} from '../core/dispatch/polling/polling-workers.ts';
 import type { Ownership } from '../core/ownership/ownership.ts';
 import { type PolledJournalDeps, PolledJournals } from '../features/durable-steps/polled-journals.ts';
 import type { Releases } from '../operations/statistics/releases.ts';
@@ -41,7 +45,7 @@ const maxLogLines = 1_000;
 
 /** Serves TaskService. Jobs leave as their bytes. */
 export function taskService(handlers: Handlers, deps: TaskDeps): Record<string, UntypedHandleCall> {
-  const take = async (request: TakeTasksRequest__Output, call: PollCall): Promise<RawTask[]> => {
+  const take = async (request: TakeTasksRequest__Output, call: PollCall): Promise<Polled> => {
     const poll = checkPoll(request);
     deps.ownership.require(poll.node_group);
     deps.releases.seen(poll.node_group, poll.release);
@@ -72,9 +76,9 @@ export function taskService(handlers: Handlers, deps: TaskDeps): Record<string, 
         return {};
       },
     }),
-    TakeTasks: handlers.unary<TakeTasksRequest__Output, object>(async (request, call) => ({
-      tasks: await take(request, call),
-    })) as UntypedHandleCall,
+    TakeTasks: handlers.unary<TakeTasksRequest__Output, object>((request, call) =>
+      take(withoutHeld(request), call),
+    ) as UntypedHandleCall,
     ExchangeTasks: handlers.unary<ExchangeTasksRequest__Output, object>((request, call) => {
       checkNode(request);
       // The gateway finds the owner only by an error of the whole call.
@@ -90,10 +94,20 @@ function checkNode({ node_group: group, node_id: nodeId }: Pick<AttemptReport, '
   shortText(nodeId, 'node_id');
 }
 
+function withoutHeld(poll: TakeTasksRequest__Output): TakeTasksRequest__Output {
+  if (poll.held !== undefined) refuse('held', poll.held, 'give it only in ExchangeTasks');
+  return poll;
+}
+
 function checkPoll(request: TakeTasksRequest__Output): PollRequest {
-  const { types, max_tasks: maxTasks, lease } = request;
+  const { types, max_tasks: maxTasks, lease, held } = request;
   const wait = pageSize(request.wait ?? maxWaitMs, 0, maxWaitMs, 'wait');
-  const poll = { ...request, max_tasks: maxTasks || 1, wait, lease: lease || leaseMs.usual };
+  const poll = {
+    ...request,
+    max_tasks: held === undefined ? maxTasks || 1 : maxTasks,
+    wait,
+    lease: lease || leaseMs.usual,
+  };
   checkNode(poll);
   // A caller that took any type would also get scripts and waits, and report them as done.
   if (types.length === 0) refuse('types', types, 'name the job types that this worker runs');
@@ -103,7 +117,8 @@ function checkPoll(request: TakeTasksRequest__Output): PollRequest {
   resourcesCheck(poll.resources, 'resources');
   for (const name of ['release', 'host', 'version'] as const) shortText(poll[name], name);
   instanceIdCheck(poll.process_id, 'process_id');
-  whole(1, 100, '')(poll.max_tasks, 'max_tasks');
+  whole(0, maxPolledTasks, '')(poll.max_tasks, 'max_tasks');
+  if (held !== undefined) whole(0, maxPolledTasks, '')(held, 'held');
   whole(leaseMs.min, leaseMs.max, ' (milliseconds), which is 5 seconds to 12 hours')(poll.lease, 'lease');
   return poll;
 }
@@ -121,7 +136,9 @@ function checkReport(report: AttemptReport): void {
   if (report.logs.length > maxLogLines) refuse('logs', report.logs, 'send at most 1,000 lines in one call');
 }
 
-function checkEnd({ outcome, delay, retry_at: retryAt, not_begun: notBegun }: EndTaskRequest__Output): void {
+function checkEnd(end: EndTaskRequest__Output): void {
+  const { outcome, delay, retry_at: retryAt, not_begun: notBegun, ran_for: ranMs = 0 } = end;
+  whole(0, Number.MAX_SAFE_INTEGER, ' (milliseconds)')(ranMs, 'ran_for');
   if (!reportedOutcomes.has(outcome))
     refuse('outcome', outcome, `give one of ${[...reportedOutcomes.values()].join(', ')}`);
   whole(0, maxSleepMs, ' (milliseconds)')(delay, 'delay');

@@ -49,6 +49,7 @@ type WorkCall = ServerDuplexStream<WorkRequest__Output, RawWorkResponse>;
 
 const inventoryChunk = 1_000;
 const resultsChunk = 10_000;
+const maxResultLines = 1_000;
 const maxTypeLength = 128;
 
 /**
@@ -163,11 +164,15 @@ class WorkStream {
           throw badFrame(
             `results names ${taken.predecessors.length + taken.ended.length} incarnations; name at most ${resultsChunk}`,
           );
+        if (taken.results.some(({ logs: lines }) => lines.length > maxResultLines))
+          throw badFrame(`a result has more than ${maxResultLines} log lines; send them in frames of their own`);
         if (!Number.isSafeInteger(taken.granted) || taken.granted < 0)
           throw badFrame(`results.granted is ${taken.granted}; use a count that only grows`);
         results.take(worker, this.#session, taken);
         return taken.granted > 0 ? directory.slots(worker, taken.granted) : undefined;
       }
+      case 'returns':
+        return results.takeReturns(worker, frame.returns?.tasks ?? []);
       case 'progress':
         return this.#progress(worker, frame.progress as NonNullable<typeof frame.progress>);
       case 'logs':

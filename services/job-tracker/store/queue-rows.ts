@@ -45,6 +45,8 @@ export interface RunPolicy {
   open?: number | undefined;
   /** Number of its first attempts that have certainly not called a runner. The next one gets the rules of its worker. */
   unbegunAttempts?: number | undefined;
+  /** Whether it has lost an attempt that was sent ahead, which `lostTimes` does not count. */
+  wasLostAhead?: true | undefined;
   /** The rules that it has from its type. The members above include them. */
   fromType?: JobRules | undefined;
   /** Whether it is at-most-once only because the run that has added it is. */
@@ -138,6 +140,8 @@ export interface ExecutingRow {
   fence: number;
   worker: WorkerIdentity;
   assignedAt: number;
+  /** Whether its task was sent ahead, so that it may still wait for a slot. */
+  isAhead: boolean;
   cancelling: boolean;
   retryTimes: number;
   lostTimes: number;

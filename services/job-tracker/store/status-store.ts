@@ -78,6 +78,8 @@ export interface StatusStore extends JournalQueries, ScheduleQueries, KeyQueries
   ): Promise<{ rows: StoredLogRow[]; nextAfter: number | undefined }>;
   /** Returns the number of the last log line of an attempt (0: of any) up to `lastLine`, after skipping so many; or 0. */
   lastLogLine(id: string, attempt: number, skipped: number, lastLine?: number): Promise<number>;
+  /** Returns the log lines that are stored with the end of a run: see `end-lines.ts`. */
+  readEndLines(id: string): Promise<string | undefined>;
   /** Lists owed results, dead ones first, then oldest first. */
   listFeedback(
     submitNodeGroup: GroupChoice,

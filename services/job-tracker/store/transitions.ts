@@ -81,7 +81,7 @@ export interface Admit {
    * Starts the job in the same commit if it is due and not blocked. A slot is reserved for it. With a key, the store decides
    * whether it starts; see key-store.ts.
    */
-  start?: { worker: WorkerIdentity; fence: number } | undefined;
+  start?: { worker: WorkerIdentity; fence: number; isAhead?: true | undefined } | undefined;
 }
 
 /**
@@ -94,6 +94,8 @@ export interface Start {
   attempt: number;
   fence: number;
   worker: WorkerIdentity;
+  /** Whether the task is sent ahead, without a free slot. */
+  isAhead?: true | undefined;
   at: number;
   /** Whether the outcome must contain the job's bytes. */
   wantJob: boolean;
@@ -128,7 +130,9 @@ export interface NextAttempt {
   isHandOver?: true | undefined;
   /** With `isHandOver`: applies even if the schedule of the run is deleted. The store then forgets that it is. */
   outlivesSchedule?: true | undefined;
-  /** Replaces the policy of the run. Only its marks and `unbegunAttempts` may differ. */
+  /** The attempt was sent ahead and has not begun. It leaves no record, and the next one gets its number. Never a hand-over. */
+  isReturned?: true | undefined;
+  /** Replaces the policy of the run. Only its marks, `unbegunAttempts` and `wasLostAhead` may differ. */
   policy?: RunPolicy | undefined;
 }
 
@@ -138,8 +142,10 @@ export interface AttemptEnd {
   message: string;
   endCause?: EndCause | undefined;
   truncated: boolean;
-  /** Start of the run by the worker's clock. 0 means unknown. */
+  /** Start of the run by the worker's clock. 0 means unknown. An attempt that was sent ahead counts as assigned then. */
   startedAt: number;
+  /** The text of `end-lines.ts`. It is stored only if the instance ends. */
+  lines?: string | undefined;
 }
 
 /** Gives the current attempt to another worker under the same number, because it certainly has not started. */

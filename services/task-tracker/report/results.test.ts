@@ -28,7 +28,11 @@ function setUp(stored: TaskResult[] = []): {
   };
   const book = new Results({ attempts, store, clock, log: silentLogger, onWaiting: () => undefined });
   const finish = (id: string, message = ''): void => {
-    const attempt = attempts.accept(keyOf(id, 1), id, 1, 1);
+    const attempt = attempts.accept(
+      keyOf(id, 1),
+      { instance_id: id, attempt: 1, fencing_token: 1, begin_within: 0 },
+      1,
+    );
     attempts.ended(attempt);
     book.add(attempt, { instance_id: id, attempt: 1, incarnation: 'x', outcome: 'ATTEMPT_OUTCOME_SUCCESS', message });
   };

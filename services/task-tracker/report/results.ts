@@ -276,5 +276,7 @@ function isTemporary({ reason }: ResultRefusal__Output): boolean {
 }
 
 function sizeOf(result: TaskResult): number {
-  return ((result.result ?? result.message)?.length ?? 0) + 200;
+  let chars = ((result.result ?? result.message)?.length ?? 0) + 200;
+  if (result.logs) for (const { text = '' } of result.logs) chars += text.length + 20;
+  return chars;
 }

@@ -30,6 +30,8 @@ export interface JobContextDeps {
   stopWaitMs?: number | undefined;
   /** Calls to the owner. Undefined in a runner's own thread. */
   calls?: OwnerCalls | undefined;
+  /** Called when the run only waits for its parts, and needs no slot. */
+  onWaiting?: (run: Run) => void;
 }
 
 /** Returns `JobContext.unwatched`. A test may pass a context of its own. */
@@ -288,7 +290,10 @@ export class JobContext implements RunnerContext {
     const { handle, instanceId, fencingToken, hasParts = false } = run.facts;
     const { nodeGroup, isPart, repeats } = run.job;
     const mayHaveAdded = hasParts || (isPart && this.attempt > 1);
-    const onWaiting = (canHandOver: boolean): void => reportBuffer.waits(handle, canHandOver);
+    const onWaiting = (canHandOver: boolean): void => {
+      reportBuffer.waits(handle, canHandOver);
+      this.#deps.onWaiting?.(run);
+    };
     const { root, signal, log } = this.unwatched;
     return (run.parts ??= new RunParts(
       {

@@ -26,6 +26,8 @@ export interface RunJobDeps {
   stopWaitMs?: number | undefined;
   calls?: OwnerCalls | undefined;
   tracer?: Tracer | undefined;
+  /** Called when the run only waits for its parts, and needs no slot. */
+  onWaiting?: (run: Run) => void;
   /** Called when the run no longer needs its slot. */
   onEnd: (run: Run) => void;
 }

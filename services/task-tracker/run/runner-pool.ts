@@ -8,10 +8,11 @@ import type { OwnerCalls } from '../parts/owner-calls.ts';
 import type { ReportBuffer } from '../report/report-buffer.ts';
 import type { AbortReason } from '../session/messages.ts';
 import { readTasks, type TaskBatch } from '../session/task-batch.ts';
-import type { TaskClaims } from '../session/task-claims.ts';
+import { isAhead, type TaskClaims } from '../session/task-claims.ts';
 import { runJob, type RunJobDeps } from './run-job.ts';
 import type { RunnerTable } from './runner-table.ts';
 import { Run } from './run.ts';
+import { SlotQueue } from './slot-queue.ts';
 import { endAttemptSpan } from './attempt-span.ts';
 
 /** Maximum wait at shutdown for the export of spans. */
@@ -24,6 +25,7 @@ export interface RunnerPoolDeps {
   runners: RunnerTable;
   reportBuffer: ReportBuffer;
   claims: TaskClaims;
+  slots: number;
   clock: Clock;
   mastership: () => Mastership;
   namespace?: string | undefined;
@@ -39,18 +41,22 @@ export interface RunnerPoolDeps {
 }
 
 /**
- * The runs of this worker. Each has a slot: tasks come only as slots are granted (session/credits.ts), so all that arrive
- * begin at once, unless the stream thread has withdrawn them. The pool owns a run from its arrival to its report.
+ * The runs of this worker. Tasks that come for granted slots (session/credits.ts) begin at once, and those that were sent
+ * ahead as slots become free, unless the stream thread has withdrawn them. The pool owns a run from its arrival to its report.
  */
 export class RunnerPool {
+  /** The runs that have a slot or have had one. */
   readonly #active = new Map<number, Run>();
-  /** The runs that `start` is beginning, in the order of their handles. */
-  #starting: Run[] | undefined;
+  readonly #queue: SlotQueue<Run>;
+  /** Whether runs are being begun, or will be in the next turn of the event loop. */
+  #isBeginning = false;
+  readonly #forget = (run: Run): void => void this.#active.delete(run.facts.handle);
   readonly #deps: RunnerPoolDeps;
   readonly #runDeps: RunJobDeps;
 
   constructor(deps: RunnerPoolDeps) {
     this.#deps = deps;
+    this.#queue = new SlotQueue(deps.slots, deps.claims);
     const { runners, reportBuffer, clock, mastership, namespace, logLines, calls, tracer } = deps;
     this.#runDeps = {
       runners,
@@ -62,6 +68,7 @@ export class RunnerPool {
       stopWaitMs: deps.stopWaitMs,
       calls,
       tracer,
+      onWaiting: (run) => this.#freeSlot(run),
       onEnd: (run) => this.#end(run),
     };
   }
@@ -69,6 +76,7 @@ export class RunnerPool {
   #end(run: Run): void {
     const { handle, instanceId, attempt } = run.facts;
     this.#active.delete(handle);
+    this.#freeSlot(run);
     this.#deps.onEnd?.(run);
     if (run.outcome !== 'ATTEMPT_OUTCOME_EXCEPTION' && run.outcome !== 'ATTEMPT_OUTCOME_FAILED') return;
     const outcome = run.outcome.slice('ATTEMPT_OUTCOME_'.length);
@@ -88,44 +96,52 @@ export class RunnerPool {
   }
 
   start(tasks: TaskBatch): void {
-    const runs = this.#starting ?? [];
     readTasks(tasks, (facts, job) => {
       const run = new Run(facts, job);
-      runs.push(run);
-      this.#active.set(facts.handle, run);
+      this.#queue.add(run);
+      if (!isAhead(facts.handle)) this.#active.set(facts.handle, run);
     });
     // Earlier tasks are still being begun, and these follow in their order.
-    if (this.#starting === undefined) this.#begin(runs);
+    if (!this.#isBeginning) this.#begin();
   }
 
   /**
    * Begins runs. Promises settle and results leave only when this returns, so it pauses after runners have kept the thread,
    * and after each run with a timeout, which a later run that blocks would let pass.
    */
-  #begin(runs: Run[]): void {
-    const { claims, clock } = this.#deps;
+  #begin(): void {
+    const { clock } = this.#deps;
     const until = clock.now() + maxBurstMs;
-    this.#starting = runs;
-    let next = 0;
+    this.#isBeginning = true;
     try {
-      while (next < runs.length) {
-        const run = runs[next++] as Run;
-        if (claims.begin(run.facts.handle)) inCleanContext(runJob, run, this.#runDeps);
-        else this.#active.delete(run.facts.handle);
-        if (next === runs.length || run.hasTimeout || clock.now() > until) break;
+      for (let run = this.#queue.take(this.#forget); run !== undefined; run = this.#queue.take(this.#forget)) {
+        this.#active.set(run.facts.handle, run);
+        inCleanContext(runJob, run, this.#runDeps);
+        if (!this.#queue.hasNext || run.hasTimeout || clock.now() > until) break;
         this.#deps.catchUp();
       }
     } finally {
-      const rest = (this.#starting = next < runs.length ? runs.slice(next) : undefined);
-      if (rest !== undefined)
-        clock.soon(() => {
-          this.#deps.catchUp();
-          this.#begin(rest);
-        });
+      this.#isBeginning = false;
+      this.#beginSoon();
     }
   }
 
+  #freeSlot(run: Run): void {
+    this.#queue.free(run.facts.handle);
+    this.#beginSoon();
+  }
+
+  #beginSoon(): void {
+    if (this.#isBeginning || !this.#queue.hasNext) return;
+    this.#isBeginning = true;
+    this.#deps.clock.soon(() => {
+      this.#deps.catchUp();
+      this.#begin();
+    });
+  }
+
   abortAll(why: AbortReason): void {
+    this.#queue.dropAhead();
     for (const run of this.#active.values()) run.abort(why);
   }
 

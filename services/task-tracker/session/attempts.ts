@@ -1,17 +1,20 @@
+import type { Task__Output } from '../../../shared/grpc/generated/lts/v1/Task.ts';
 import type { TaskResult } from '../../../shared/grpc/generated/lts/v1/TaskResult.ts';
 import type { BegunRun } from './messages.ts';
 
 /** An attempt on this worker: it runs, or its result waits for an ack, or both if it exceeded its time limit. */
 export interface Attempt {
-  /** Handle within this process. 0 for attempts that do not run here. */
+  /** Handle within this process: see task-claims.ts. 0 for attempts that do not run here. */
   readonly handle: number;
   /** Map key: see keyOf. */
   readonly key: string;
   readonly instanceId: string;
   readonly attempt: number;
+  /** Fencing token. 0 if the attempt does not run here. */
+  fence: number;
   /** Wall time of the task's arrival. 0 if the attempt does not run here. */
   readonly acceptedAt: number;
-  /** Whether the runner has not ended, so that the attempt occupies a slot. */
+  /** Whether the runner has not ended, so that the attempt occupies a slot or waits for one. */
   running: boolean;
   /** The time limit, once the run has started. */
   limit: BegunRun | undefined;
@@ -24,7 +27,11 @@ export interface Attempt {
   /** Whether a tracker has settled the result. */
   settled: boolean;
   addedParts: boolean;
+  /** Whether log lines of it have left without its result. */
+  hasSentLines: boolean;
 }
+
+type AcceptedTask = Pick<Task__Output, 'instance_id' | 'attempt' | 'fencing_token' | 'begin_within'>;
 
 /** Returns the map key of an attempt. */
 export function keyOf(instanceId: string, attempt: number): string {
@@ -36,20 +43,23 @@ export class Attempts {
   readonly #byHandle = new Map<number, Attempt>();
   readonly #byKey = new Map<string, Attempt>();
   #lastHandle = 0;
+  #lastAhead = 0;
 
-  /** Number of occupied slots. */
+  /** Number of attempts that occupy a slot or wait for one. */
   get running(): number {
     return this.#byHandle.size;
   }
 
-  /** Handle of the newest task. */
+  /** Handle of the newest task that was not sent ahead. */
   get lastHandle(): number {
     return this.#lastHandle;
   }
 
   /** Registers an accepted task. The caller has checked that it is new. */
-  accept(key: string, instanceId: string, attempt: number, now: number): Attempt {
-    const accepted = newAttempt(++this.#lastHandle, key, instanceId, attempt, now);
+  accept(key: string, task: AcceptedTask, now: number): Attempt {
+    const handle = task.begin_within > 0 ? --this.#lastAhead : ++this.#lastHandle;
+    const accepted = newAttempt(handle, key, task.instance_id, task.attempt, now);
+    accepted.fence = task.fencing_token;
     accepted.running = true;
     this.#byHandle.set(accepted.handle, accepted);
     this.#byKey.set(key, accepted);
@@ -105,6 +115,7 @@ function newAttempt(handle: number, key: string, instanceId: string, attempt: nu
     key,
     instanceId,
     attempt,
+    fence: 0,
     acceptedAt,
     running: false,
     limit: undefined,
@@ -113,5 +124,6 @@ function newAttempt(handle: number, key: string, instanceId: string, attempt: nu
     stored: false,
     settled: false,
     addedParts: false,
+    hasSentLines: false,
   };
 }

@@ -7,7 +7,7 @@ export class StreamCredits {
 
   #closed = false;
 
-  /** Number of tasks that the tracker may still send. */
+  /** Number of tasks that the tracker may still send. It is negative while tasks have come ahead of their grants. */
   get unused(): number {
     return this.granted - this.received;
   }

@@ -6,6 +6,7 @@ import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/
 import { timedOut } from '../../../shared/job/failure-output.ts';
 import { type EndDetails, type EndedBatch, readEnded } from '../report/ended-batch.ts';
 import { ProgressBoard } from '../report/progress-board.ts';
+import { ShortLogs } from '../report/short-logs.ts';
 import { Deadlines } from './deadlines.ts';
 import { StoppingRuns } from './stopping-runs.ts';
 import type { BizLogs } from '../report/biz-logs.ts';
@@ -35,6 +36,7 @@ export class RunReports {
   readonly progress: ProgressBoard;
   readonly stopping: StoppingRuns;
   readonly #deadlines: Deadlines<Attempt>;
+  readonly #shortLogs: ShortLogs;
   readonly #node: ReportingNode;
   readonly #deps: RunReportsDeps;
 
@@ -42,6 +44,7 @@ export class RunReports {
     this.#node = node;
     this.#deps = deps;
     this.progress = new ProgressBoard(deps.clock, () => node.pump());
+    this.#shortLogs = new ShortLogs(node.lines, deps.clock, () => node.pump());
     this.#deadlines = new Deadlines(deps.clock, (passed) => this.#outOfTime(passed));
     this.stopping = new StoppingRuns(deps.clock, deps.stopWaitMs, (attempt, { outcome, message, endCause }) => {
       if (attempt.result === undefined) this.finish(attempt, outcome, message, true, endCause);
@@ -53,6 +56,7 @@ export class RunReports {
     if (lines !== undefined) this.#takeLines(lines);
     if (progress !== undefined) this.#takeProgress(progress);
     if (ended !== undefined) this.#takeEnded(ended);
+    this.#shortLogs.reported(ended !== undefined);
   }
 
   /** Ends attempts that were withdrawn from a blocked thread. */
@@ -68,6 +72,7 @@ export class RunReports {
 
   close(): void {
     this.#deadlines.close();
+    this.#shortLogs.close();
     this.stopping.close();
     this.progress.close();
   }
@@ -99,6 +104,7 @@ export class RunReports {
     hasBegun = true,
     endCause?: EndCause,
   ): void {
+    this.#shortLogs.release(attempt);
     this.#node.results.add(attempt, {
       instance_id: attempt.instanceId,
       attempt: attempt.attempt,
@@ -140,23 +146,16 @@ export class RunReports {
       };
       if (result.outcome !== 'ATTEMPT_OUTCOME_SUCCESS')
         result.end_cause = stopped?.endCause ?? endCause ?? 'END_CAUSE_ORDINARY';
+      const logs = this.#shortLogs.take(attempt);
+      if (logs !== undefined) result.logs = logs;
       this.#node.results.add(attempt, result);
     });
   }
 
   #takeLines(lines: readonly RunLine[]): void {
-    for (const { handle, at, level, text, truncated, tail } of lines) {
-      const attempt = this.#node.attempts.byHandle(handle);
-      if (attempt !== undefined)
-        this.#node.lines.add({
-          instance_id: attempt.instanceId,
-          attempt: attempt.attempt,
-          at,
-          level,
-          text,
-          truncated,
-          ...tail,
-        });
+    for (const line of lines) {
+      const attempt = this.#node.attempts.byHandle(line.handle);
+      if (attempt !== undefined) this.#shortLogs.add(attempt, line);
     }
   }
 

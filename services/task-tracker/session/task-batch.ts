@@ -40,6 +40,8 @@ const numbersPerRow = 7;
 export class TaskBatchWriter {
   readonly #tasks: RawTask[] = [];
   readonly #handles: number[] = [];
+  /** The last task that was sent ahead, with the time in which it must begin. */
+  lastAhead: { handle: number; withinMs: number } | undefined;
   #jobBytes = 0;
   #states: TaskBatch['states'];
   #keptEndings: TaskBatch['keptEndings'];
@@ -54,6 +56,7 @@ export class TaskBatchWriter {
     this.#tasks.push(task);
     this.#handles.push(handle);
     this.#jobBytes += task.job.length;
+    if (task.begin_within > 0) this.lastAhead = { handle, withinMs: task.begin_within };
     if (task.run_state) (this.#states ??= new Map()).set(handle, task.run_state);
     if (task.kept_ending) (this.#keptEndings ??= new Map()).set(handle, task.kept_ending);
     if (task.withheld_checkpoint) (this.#withheld ??= new Set()).add(handle);

@@ -37,6 +37,7 @@ export interface SessionHost {
   onResultsAck(session: WorkSession, ack: ResultsAck__Output): void;
   onLogsAck(session: WorkSession, ack: LogsAck__Output): void;
   onCancels(session: WorkSession, cancels: Cancels__Output): void;
+  onRecall(): void;
   onDrain(session: WorkSession, owner: string): void;
   onMaster(master: GroupMaster__Output): void;
   onSteps(steps: EndedStep__Output[]): void;
@@ -215,6 +216,7 @@ export class WorkSession {
     else if (frame.owns) host.onOwns(this, frame.owns);
     else if (frame.ended_steps) host.onSteps(frame.ended_steps.steps);
     else if (frame.master) this.#takeMaster(frame.master);
+    else if (frame.recall) host.onRecall();
     else if (frame.drain) host.onDrain(this, frame.drain.owner);
     else if (frame.welcome) {
       this.joinsGrants = frame.welcome.grants_in_results;

@@ -21,13 +21,14 @@ import { TakenOver } from '../report/taken-over.ts';
 import { type Attempt, Attempts, keyOf } from './attempts.ts';
 import { BlockedRunners } from './blocked-runners.ts';
 import { Epochs, staleEpoch } from './epochs.ts';
+import { HeldTasks } from './held-tasks.ts';
 import { inventoryFrames } from './inventory.ts';
 import type { AbortReason, ToMain, ToStream } from './messages.ts';
 import { OwnerLink, type OwnerMap } from './owner-link.ts';
 import { RunReports } from './run-reports.ts';
 import { RunnerWatchdog } from './runner-watchdog.ts';
 import { idSeparator, TaskBatchWriter } from './task-batch.ts';
-import type { TaskClaims } from './task-claims.ts';
+import { isAhead, type TaskClaims } from './task-claims.ts';
 import { WaitingRuns } from './waiting-runs.ts';
 import type { WorkCall } from './work-call.ts';
 import type { RawTask, SessionHost, WorkSession } from './work-session.ts';
@@ -78,6 +79,7 @@ export class WorkerNode implements SessionHost {
   readonly link: OwnerLink;
   readonly #reports: RunReports;
   readonly #blocked: BlockedRunners;
+  readonly #held: HeldTasks;
   readonly waiting = new WaitingRuns();
   readonly #watchdog: RunnerWatchdog;
   readonly #master: MasterLease;
@@ -97,6 +99,7 @@ export class WorkerNode implements SessionHost {
     this.#takenOver = new TakenOver(deps.predecessors, (incarnation) => this.results.owes(incarnation));
     this.lines = new BizLogs({ store: deps.lines, clock, onWaiting });
     this.#reports = new RunReports(this, deps);
+    this.#held = new HeldTasks({ attempts: this.attempts, claims: deps.claims, clock, onReturned: onWaiting });
     this.#blocked = new BlockedRunners({
       attempts: this.attempts,
       claims: deps.claims,
@@ -150,9 +153,10 @@ export class WorkerNode implements SessionHost {
     this.pump();
   }
 
-  /** Sends back all further tasks. */
+  /** Sends back the tasks that wait for a slot, and all further ones. */
   stopTaking(): void {
     this.#leaving = true;
+    this.#held.returnAll();
   }
 
   /** The token with which this worker is the master of its group now, or 0 if it is not. */
@@ -193,6 +197,7 @@ export class WorkerNode implements SessionHost {
     for (const session of this.link.sessions) session.close(new LtsError('CANCELLED', 'the worker has left'));
     this.#lostTimer?.cancel();
     this.#reports.close();
+    this.#held.close();
     this.#watchdog.close();
     this.results.close();
     this.lines.close();
@@ -201,6 +206,7 @@ export class WorkerNode implements SessionHost {
   hello(): Hello {
     return {
       ...this.#deps.hello,
+      takes_ahead: true,
       predecessors: this.#takenOver.named(),
       is_new: this.#isNew,
       known_epochs: this.#epochs.all(),
@@ -221,8 +227,8 @@ export class WorkerNode implements SessionHost {
   }
 
   /**
-   * Returns the next frame in the order of priority: the leave, results (with new slots, if the tracker allows it), ended
-   * predecessors, slots, log lines, and then the reports of waiting, stopping and progress. A retired session sends only
+   * Returns the next frame in the order of priority: the leave, results (with new slots, if the tracker allows it), returns,
+   * ended predecessors, slots, log lines, and then the reports of waiting, stopping and progress. A retired session sends only
    * results and log lines.
    */
   nextFrame(session: WorkSession): WorkRequest | undefined {
@@ -232,7 +238,7 @@ export class WorkerNode implements SessionHost {
       frame.results.granted = this.#nextGrant(session)?.slots?.granted ?? 0;
     return (
       frame ??
-      (session.retired ? undefined : this.#takenOver.nextFrame()) ??
+      (session.retired ? undefined : (this.#held.nextFrame() ?? this.#takenOver.nextFrame())) ??
       this.#nextGrant(session) ??
       (this.results.awaitsFirstAck ? undefined : this.lines.nextFrame(session)) ??
       (session.retired
@@ -267,6 +273,7 @@ export class WorkerNode implements SessionHost {
     }
     this.#lostTimer?.cancel();
     this.#lostTimer = undefined;
+    this.#held.dropUnsent();
     session.sendInventory(inventoryFrames(this.attempts, owns.question, this.masterToken));
     if (isRepeatedOwns) return;
     this.#reports.stopping.reportAgain();
@@ -285,6 +292,7 @@ export class WorkerNode implements SessionHost {
     if (!session.owned) return session.close(new LtsError('BAD_FRAME', 'the tracker sent tasks before Owns'));
     const writer = new TaskBatchWriter();
     const error = this.#accept(session, tasks, writer);
+    if (writer.lastAhead !== undefined) this.#held.arrived(writer.lastAhead.handle, writer.lastAhead.withinMs);
     if (writer.count > 0) {
       const batch = writer.finish();
       this.#deps.post({ kind: 'tasks', tasks: batch }, transferList(batch.numbers, batch.jobs));
@@ -306,6 +314,9 @@ export class WorkerNode implements SessionHost {
     const handles: number[] = [];
     for (const { instance_id, attempt } of cancels.attempts) {
       const known = this.attempts.byKey(keyOf(instance_id, attempt));
+      // The tracker ends a cancelled run whose task comes back.
+      if (known !== undefined && isAhead(known.handle)) this.#held.returnThrough(known.handle);
+      if (known?.settled) continue;
       if (known === undefined)
         this.#reports.finish(
           this.attempts.addWithoutRun(instance_id, attempt),
@@ -318,6 +329,10 @@ export class WorkerNode implements SessionHost {
       } else this.results.sendAgain(known);
     }
     if (handles.length > 0) this.#deps.post({ kind: 'abort', handles, why: 'cancelled' });
+  }
+
+  onRecall(): void {
+    this.#held.returnAll();
   }
 
   onDrain(session: WorkSession, owner: string): void {
@@ -381,20 +396,21 @@ export class WorkerNode implements SessionHost {
       const { instance_id, attempt, partition, epoch } = task;
       const conflictingEpoch = this.#epochs.raise(storeId, partition, epoch, session.rewoundAt);
       if (conflictingEpoch !== undefined) return this.#refusal(session, partition, epoch, conflictingEpoch);
-      if (++credits.received > credits.granted)
+      if (++credits.received > credits.granted && task.begin_within === 0)
         return new LtsError('BAD_FRAME', `the tracker sent more tasks than the ${credits.granted} that were granted`);
       if (instance_id.includes(idSeparator))
         return new LtsError('BAD_FRAME', `the tracker sent the instance id ${JSON.stringify(instance_id)}`);
       const key = keyOf(instance_id, attempt);
       const known = this.attempts.byKey(key);
       if (known !== undefined) this.results.sendAgain(known);
+      else if (this.#leaving && task.begin_within > 0) this.#held.refuse(task);
       else if (this.#leaving)
         this.#reports.finish(
           this.attempts.addWithoutRun(instance_id, attempt),
           'ATTEMPT_OUTCOME_INTERRUPTED',
           'the worker is shut down; the run had not begun',
         );
-      else batch.add(this.attempts.accept(key, instance_id, attempt, now).handle, task);
+      else batch.add(this.attempts.accept(key, task, now).handle, task);
     }
     return undefined;
   }

@@ -1,5 +1,6 @@
 import type { Job, Job__Output } from '../generated/lts/v1/Job.ts';
 import { endCauseNames } from '../../job/ends/end-cause.ts';
+import type { LogLine, LogLine__Output } from '../generated/lts/v1/LogLine.ts';
 import type { Results } from '../generated/lts/v1/Results.ts';
 import type { SubmitResult, SubmitResult__Output } from '../generated/lts/v1/SubmitResult.ts';
 import type { SubmitStreamResponse } from '../generated/lts/v1/SubmitStreamResponse.ts';
@@ -159,6 +160,7 @@ function writeTask(w: WireWriter, task: Task): void {
   w.bool(9, task.has_parts);
   w.text(11, task.kept_ending);
   w.bool(12, task.withheld_checkpoint);
+  w.int32(14, task.begin_within);
 }
 
 function readTask(r: WireReader): Record<Exclude<keyof Task, `${'' | '_'}has_next_reader`>, unknown> {
@@ -175,6 +177,7 @@ function readTask(r: WireReader): Record<Exclude<keyof Task, `${'' | '_'}has_nex
     run_state: null,
     kept_ending: r.text(11),
     withheld_checkpoint: r.bool(12),
+    begin_within: r.int32(14),
   };
 }
 
@@ -202,6 +205,39 @@ function writeTaskResult(w: WireWriter, result: TaskResult): void {
   w.int64(8, result.started_at);
   w.int64(9, result.ended_at);
   w.enum(10, result.end_cause, endCauseNames);
+  if (result.logs) for (const line of result.logs) w.message(13, line, writeLine);
+}
+
+const logLevels = [
+  'LOG_LEVEL_UNSPECIFIED',
+  'LOG_LEVEL_DEBUG',
+  'LOG_LEVEL_INFO',
+  'LOG_LEVEL_WARN',
+  'LOG_LEVEL_ERROR',
+] as const;
+const plainLineFields = ['at', 'level', 'text', 'truncated'];
+
+function writeLine(w: WireWriter, line: LogLine): void {
+  if (!hasOnly(line, plainLineFields)) return w.giveUp();
+  w.int64(3, line.at);
+  w.enum(4, line.level, logLevels);
+  w.text(5, line.text);
+  w.bool(6, line.truncated);
+}
+
+function readLine(r: WireReader): LogLine__Output {
+  return {
+    instance_id: '',
+    attempt: 0,
+    at: r.int64(3),
+    level: r.enum(4, logLevels),
+    text: r.text(5),
+    truncated: r.bool(6),
+    cursor: '',
+    dropped: 0,
+    tail_number: 0,
+    drop_through: 0,
+  };
 }
 
 function readTaskResult(r: WireReader): TaskResult__Output {
@@ -215,8 +251,11 @@ function readTaskResult(r: WireReader): TaskResult__Output {
     retry_at: r.int64(7),
     started_at: r.int64(8),
     ended_at: r.int64(9),
+    logs: [],
   };
-  return r.has(10) ? Object.assign(result, { end_cause: r.enum(10, endCauseNames), _end_cause: 'end_cause' }) : result;
+  if (r.has(10)) Object.assign(result, { end_cause: r.enum(10, endCauseNames), _end_cause: 'end_cause' });
+  if (r.has(13)) result.logs = r.messages(13, readLine);
+  return result;
 }
 
 /** An empty submit result. */

@@ -141,6 +141,7 @@ export function ownership(fixture: () => StoreFixture): void {
           fence: 1,
           worker: { nodeId: 'worker-1', incarnation: 'worker-incarnation-1' },
           assignedAt: t0,
+          isAhead: false,
           cancelling: false,
           retryTimes: 0,
           lostTimes: 0,

@@ -31,6 +31,7 @@ import { textSearches } from './texts.ts';
 import { searches } from './searches.ts';
 import { shrinking } from './shrink.ts';
 import { statistics } from './statistics.ts';
+import { tasksAhead } from './tasks-ahead.ts';
 import { setBack } from './set-back.ts';
 
 /** Tests for every implementation of QueueStore. */
@@ -56,6 +57,9 @@ export function queueStoreConformance(name: string, make: MakeFixture): void {
     });
     describe('runs', () => {
       runs(current);
+    });
+    describe('tasks ahead', () => {
+      tasksAhead(current);
     });
     describe('long batches', () => {
       batches(current);

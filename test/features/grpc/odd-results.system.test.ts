@@ -34,6 +34,7 @@ describe('a worker that reports its results with odd values', () => {
       retry_at: 0,
       started_at: 1,
       ended_at: 2,
+      logs: [],
       ...values,
     };
     fixture.parts.results.take(worker.worker, worker.session, {

@@ -10,6 +10,7 @@ export function erase(tables: Tables, id: string): void {
   const { job, policy, checkpoint } = erasedColumns({ ...stored, message: '', end_cause: null });
   Object.assign(row, { job, policy: policyOf(policy), message: '', kept: { checkpoint: checkpoint ?? undefined } });
   for (const record of row.records) Object.assign(record, { message: '', lateMessage: '' });
+  row.lines = undefined;
   tables.logs.delete(id);
   tables.feedback.delete(id);
 }

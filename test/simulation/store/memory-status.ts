@@ -287,6 +287,10 @@ export class MemoryStatus implements StatusStore {
     });
   }
 
+  readEndLines(id: string): Promise<string | undefined> {
+    return this.#run('readEndLines', ({ tables }) => tables.byId.get(id)?.lines);
+  }
+
   listChunks(id: string, first: number, last: number, withResults: boolean): Promise<JournalChunk[]> {
     return this.#run('listChunks', ({ tables }) => {
       const found = Object.values(tables.byId.get(id)?.kept?.chunks ?? {}).filter(

@@ -62,6 +62,9 @@ export interface Row extends Answered {
   fence: number;
   worker: WorkerIdentity;
   assignedAt: number;
+  isAhead?: true | undefined;
+  /** The log lines that are stored with its end. */
+  lines?: string | undefined;
   /** Ended attempts, oldest first. */
   readonly records: AttemptRow[];
   message: string;

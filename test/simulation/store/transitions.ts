@@ -214,6 +214,7 @@ function place(tables: Tables, row: Row, t: Admit): Placement {
     assignedAt: t.createdAt,
     fence: t.start.fence,
     worker: t.start.worker,
+    isAhead: t.start.isAhead,
   });
   return 'started';
 }
@@ -222,6 +223,7 @@ function start(tables: Tables, t: Start): StartOutcome {
   const row = tables.of(t.partition, t.seq);
   if (row?.state !== 'READY' || row.attempts !== t.attempt - 1) return { kind: 'start', started: false };
   Object.assign(row, { state: 'EXECUTING', attempts: t.attempt, fence: t.fence, worker: t.worker, assignedAt: t.at });
+  row.isAhead = t.isAhead;
   if (t.policy) Object.assign(row, { policy: t.policy });
   if (!row.kept?.isHandedOver) startInKey(tables, row, t.at);
   row.kept &&= { ...row.kept, lastSave: 0, hasUnseen: false, isAsleep: false, isHandedOver: false };
@@ -247,9 +249,12 @@ function finish(tables: Tables, t: Finish): FinishOutcome {
   )
     return { kind: 'finish', applied: false, scheduleStopped: true };
   const { outcome, message, endCause, truncated, startedAt } = t.end;
-  row.records.push({ ...attemptOf(row), startedAt, endedAt: t.at, outcome, message, endCause, truncated });
-  row.endCause = endCause;
-  row.message = message;
+  if ('dueAt' in t.next && t.next.isReturned) takeBack(row);
+  else {
+    if (row.isAhead) row.assignedAt = Math.max(row.assignedAt, startedAt);
+    row.records.push({ ...attemptOf(row), startedAt, endedAt: t.at, outcome, message, endCause, truncated });
+    Object.assign(row, { endCause, message });
+  }
   if ('dueAt' in t.next) {
     const { dueAt, retryTimes, lostTimes } = t.next;
     Object.assign(row, { dueAt, retryTimes, lostTimes, last: false });
@@ -262,8 +267,15 @@ function finish(tables: Tables, t: Finish): FinishOutcome {
   }
   if (outcome === 'LOST') row.lostTimes++;
   row.outcome = outcome;
+  row.lines = t.end.lines;
   const owedTo = end(tables, row, t.next.state, t.at, message);
   return { kind: 'finish', applied: true, ...advance(tables, row, t.at), ...(owedTo === undefined ? {} : { owedTo }) };
+}
+
+/** Undoes the start of the current attempt. */
+function takeBack(row: Row): void {
+  const { worker: nodeId = '', incarnation = '', fence = 0, assignedAt = 0 } = row.records.at(-1) ?? {};
+  Object.assign(row, { attempts: row.attempts - 1, worker: { nodeId, incarnation }, fence, assignedAt });
 }
 
 function cancel(tables: Tables, t: Cancel): CancelOutcome {

@@ -39,7 +39,7 @@ function open(pipeline: { depth: number; bytes: number }): {
         settle({ kind: 'admit', result: 'accepted', seq: ++seq, placement: 'ready' }),
     } as unknown as CommitPipeline,
     dispatcher: {
-      reserve: nothing,
+      reserveOrAhead: nothing,
       dispatch: nothing,
       expectedPolicy: (_: unknown, { policy }: { policy: object }) => policy,
     } as unknown as Dispatcher,

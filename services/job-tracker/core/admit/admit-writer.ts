@@ -38,7 +38,7 @@ export class AdmitWriter {
     this.#deps = deps;
     this.held = new HeldAdmits({
       reserve: (group, admit) =>
-        this.isOpen(group) ? dispatcher.reserve(group, admit, admit.job.length, 0) : undefined,
+        this.isOpen(group) ? dispatcher.reserveOrAhead(group, admit, admit.job.length, 0) : undefined,
       placeInLine: (group, type) => dispatcher.placeInLine(group, type),
       clock,
       minStartRate,
@@ -58,7 +58,7 @@ export class AdmitWriter {
     // A cancel of a run must find all its parts in the pipeline, so parts are not held.
     const isPart = admit.policy.parent !== undefined;
     const mayStart = isDue && admit.runState === undefined && (isPart || group.held === 0);
-    const reservation = mayStart ? this.#deps.dispatcher.reserve(group, admit, admit.job.length) : undefined;
+    const reservation = mayStart ? this.#deps.dispatcher.reserveOrAhead(group, admit, admit.job.length) : undefined;
     const bundle = this.#deps.pipeline.bundleOf(admit);
     if (reservation === undefined && !isPart && this.#holdForSlot(group, admit, bundle, reply)) return;
     this.#commit(group, admit, bundle, reservation, reply);

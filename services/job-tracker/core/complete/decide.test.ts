@@ -9,6 +9,8 @@ const policy: RunPolicy = { maxRetryTimes: 2, timeoutMs: 0, maxLost: 3, failOnLo
 const run = (more: Partial<FinishedRun> = {}): FinishedRun => ({
   id: 'run',
   attempt: 1,
+  dueAt: 0,
+  isAhead: false,
   policy,
   retryTimes: 0,
   lostTimes: 0,

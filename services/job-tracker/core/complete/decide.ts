@@ -8,6 +8,8 @@ import type { Finish } from '../../store/transitions.ts';
 export interface FinishedRun {
   id: string;
   attempt: number;
+  dueAt: number;
+  isAhead: boolean;
   policy: RunPolicy;
   retryTimes: number;
   lostTimes: number;
@@ -20,6 +22,8 @@ export interface EndHints {
   retryAt?: number;
   /** INTERRUPTED: the attempt has certainly not begun. */
   neverBegan?: boolean;
+  /** With `neverBegan`: the task was sent ahead, and no result will come under its number. */
+  isReturned?: boolean;
   /** INTERRUPTED, LOST: the outcome of an at-most-once runner is kept, so that the next attempt need not call it. */
   isEndingKept?: boolean;
   /** LOST: this loss would be the last allowed one, but another suspect shared the worker, so it does not count. */
@@ -41,6 +45,7 @@ const maxRetryDelayMs = 366 * 86_400_000;
  *   CANCELLED.
  * - LATER and EXCEPTION use up a retry. A loss counts against max_lost. An interruption or a sleep uses up nothing.
  * - A payload that another worker may be able to read is handed over, which uses up nothing.
+ * - A returned task is no attempt, and keeps its place in the queue. The loss of a task that was sent ahead is not counted.
  * - The last loss is not counted if the attempt was not kept apart (`dispatch/separation.ts`).
  * - A job that must not run twice ends LOST unless the attempt has certainly not begun, or the outcome of its runner is
  *   kept. Its next attempts then only wait for its parts, even if its schedule is deleted, and their losses count
@@ -58,7 +63,10 @@ export function decide(run: FinishedRun, outcome: AttemptOutcome, hints: EndHint
   if (outcome === 'FAILED') return { state: 'FAILED' };
   if (run.cancelling) return { state: 'CANCELLED' };
 
-  const losses = outcome === 'LOST' && !hints.wasJoined ? lostTimes + 1 : lostTimes;
+  if (hints.isReturned && !hints.scheduleStopped)
+    return { ...atOnce, dueAt: Math.min(run.dueAt, now), isReturned: true };
+
+  const losses = outcome === 'LOST' && !hints.wasJoined && !run.isAhead ? lostTimes + 1 : lostTimes;
   if (outcome === 'LOST' && losses >= policy.maxLost) return { state: 'LOST' };
   if (hints.isEndingKept && (outcome === 'INTERRUPTED' || outcome === 'LOST'))
     return { ...handOver, lostTimes: losses, ...(hints.scheduleStopped && { outlivesSchedule: true }) };

@@ -9,6 +9,7 @@ import type { AttemptOutcome } from '../../store/instance-state.ts';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.ts';
 import { timedOut } from '../../../../shared/job/failure-output.ts';
 
+const notBegunText = 'the run had not begun';
 const retryMs = 1_000;
 /** Delay after a timeout before the owner ends the attempt. Normally the worker reports the timeout itself. */
 const overdueMs = 30_000;
@@ -72,7 +73,14 @@ export class LostAttempts {
   unstarted(execution: Execution): void {
     if (this.#groups.isInDoubt(execution) || this.#workers.find(execution.worker)?.hasStray(execution))
       return this.#end(execution, 'INTERRUPTED', 'the store went back in time; the attempt may have done its work');
+    if (execution.isAhead) return this.returned(execution);
     this.#end(execution, 'INTERRUPTED', `worker ${execution.worker.nodeId} left before it began`, { neverBegan: true });
+  }
+
+  /** Undoes an attempt that was sent ahead, and that its worker does not have any more. */
+  returned(execution: Execution): void {
+    execution.onWorker = false;
+    this.#end(execution, 'INTERRUPTED', notBegunText, { neverBegan: true, isReturned: true });
   }
 
   /** Ends an attempt, in place of its worker, with a result that is known from an earlier attempt or run. */
@@ -117,18 +125,24 @@ export class LostAttempts {
     execution: Execution,
     outcome: AttemptOutcome,
     message: string,
-    facts: { neverBegan?: true; endCause?: EndCause } = {},
+    facts: { neverBegan?: true; isReturned?: true; endCause?: EndCause } = {},
   ): void {
-    const { neverBegan = false, endCause } = facts;
+    const { neverBegan = false, isReturned = false, endCause } = facts;
     this.#settlement.finish(
       execution,
       { outcome, message, endCause, truncated: isTruncated(message), startedAt: 0 },
-      { neverBegan, wasJoined: this.#workers.find(execution.worker)?.executions.wasJoined(execution) === true },
+      {
+        neverBegan,
+        isReturned,
+        wasJoined: this.#workers.find(execution.worker)?.executions.wasJoined(execution) === true,
+      },
       (_applied, error) => {
         if (error === undefined) return;
         this.#clock.after(
           retryMs,
           () => {
+            // After an inventory, the worker may have got the task again.
+            if (isReturned && (execution.onWorker || execution.resending)) return;
             if (this.#groups.executions.get(execution.id) === execution && !execution.finishing)
               this.#end(execution, outcome, message, facts);
           },

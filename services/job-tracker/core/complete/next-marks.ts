@@ -11,7 +11,7 @@ export function withNextMarks(
   outcome: AttemptOutcome,
   hints: EndHints,
 ): Finish['next'] {
-  if ('state' in next) return next;
+  if ('state' in next || next.isReturned) return next;
   const marked = withMarks(policy, changedMarks(policy.marks ?? {}, outcome, hints));
   return marked === policy ? next : { ...next, policy: marked };
 }
@@ -19,8 +19,15 @@ export function withNextMarks(
 /** Leaves the rules of a run to its next worker, if no attempt has called a runner so far. */
 export function withRulesOpen(next: Finish['next'], { attempt, policy }: FinishedRun, hints: EndHints): Finish['next'] {
   const hasBegun = !hints.neverBegan && (hints.unreadBy ?? hints.unknownMembers) === undefined;
-  if ('state' in next || hasBegun || !policy.open || attempt > (policy.unbegunAttempts ?? 0) + 1) return next;
+  if ('state' in next || next.isReturned || hasBegun || !policy.open || attempt > (policy.unbegunAttempts ?? 0) + 1)
+    return next;
   return { ...next, policy: { ...(next.policy ?? policy), unbegunAttempts: attempt } };
+}
+
+/** Notes the loss of a task that was sent ahead, after which a late result may come. */
+export function withLossAhead(next: Finish['next'], run: FinishedRun, outcome: AttemptOutcome): Finish['next'] {
+  if ('state' in next || outcome !== 'LOST' || !run.isAhead) return next;
+  return { ...next, policy: { ...(next.policy ?? run.policy), wasLostAhead: true } };
 }
 
 function changedMarks({ unreadBy = [], unknownMembers = [] }: Marks, outcome: AttemptOutcome, hints: EndHints): Marks {

@@ -83,20 +83,22 @@ const lostParts = {
 export async function endTask(deps: PolledDeps, request: EndTaskRequest__Output): Promise<boolean> {
   const { node_group: group, instance_id: id, attempt } = request;
   const { partition } = partitionOf(deps, request);
+  // After a return, the number of the attempt may have been given again.
+  if (request.not_begun && (deps.groups.executions.get(id)?.fence ?? Infinity) > request.fencing_token) {
+    await confirmOwnership(deps, request);
+    return true;
+  }
   const lacksParts = request.last_part && (await hasLostPart(deps, id, request.last_part));
   const held = heldAttempt(deps, request);
   const worker = held && deps.directory.find(held.execution.worker);
   // The lease must outlast a store that fails for a while, as long as the caller repeats its result.
   if (held !== undefined) deps.leases.renew(held.lease);
   const result = resultOf(lacksParts ? { ...request, ...lostParts } : request, held, deps.clock.now());
-  const [refusal] = await Promise.all([
-    new Promise<ResultRefusal['reason']>((settle) =>
-      worker === undefined
-        ? deps.results.takeLate(group, partition, result, settle)
-        : deps.results.takeOne(worker, result, settle),
-    ),
-    storeLogs(deps, request),
-  ]);
+  const refusal = await new Promise<ResultRefusal['reason']>((settle) =>
+    worker === undefined
+      ? deps.results.takeLate(group, partition, result, settle)
+      : deps.results.takeOne(worker, result, settle),
+  );
   if (refusal === undefined || refusal === 'REFUSAL_REASON_STALE') return refusal !== undefined;
   if (refusal === 'REFUSAL_REASON_UNKNOWN')
     throw new LtsError('INSTANCE_NOT_FOUND', `group ${group} has no attempt ${attempt} of run ${id}`);
@@ -152,8 +154,9 @@ function resultOf(request: EndTaskRequest__Output, held: HeldAttempt | undefined
     truncated: false,
     retry_at: delay > 0 ? now + delay : request.retry_at,
     // An interruption without a start would let a job run again that must not run twice.
-    started_at: request.not_begun ? 0 : (held?.execution.assignedAt ?? now),
+    started_at: request.not_begun ? 0 : Math.max(held?.execution.assignedAt ?? now, now - (request.ran_for ?? now)),
     ended_at: now,
+    logs: request.logs.map((line) => (line.at ? line : { ...line, at: now })),
     ...(request.result !== undefined && { result: request.result }),
     ...(request.oversized_bytes !== undefined && { oversized_bytes: request.oversized_bytes }),
   };

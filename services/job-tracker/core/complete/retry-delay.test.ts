@@ -14,7 +14,8 @@ const ids = Array.from({ length: 1_000 }, () => nextId(1_800_000_000_000));
 function delaysOf(retry: RetryPolicy, retryTimes = 0, hints: EndHints = {}): number[] {
   const policy = policyOf(decodeJob(encodeJob({ max_retry_times: 100, retry_policy: retry })));
   return ids.map((id) => {
-    const next = decide({ id, attempt: 1, policy, retryTimes, lostTimes: 0, cancelling: false }, 'LATER', hints, 0);
+    const run = { id, attempt: 1, dueAt: 0, isAhead: false, policy, retryTimes, lostTimes: 0, cancelling: false };
+    const next = decide(run, 'LATER', hints, 0);
     return 'dueAt' in next ? next.dueAt : Number.NaN;
   });
 }

@@ -9,13 +9,17 @@ import { decide, type EndHints } from './decide.ts';
 import { type Failure, type LeftOutDeps, leftOutParts } from '../history/left-out-parts.ts';
 import { refuseSleep } from './refuse-sleep.ts';
 import type { RunParts } from './run-parts.ts';
-import { withNextMarks, withRulesOpen } from './next-marks.ts';
+import { withLossAhead, withNextMarks, withRulesOpen } from './next-marks.ts';
 
 /** Time after which a check of parts counts as a delay. */
 const slowCheckMs = 1_000;
 
-/** Called once the end is stored (applied), was not the current attempt's (not applied), or could not be stored. */
-export type Settled = (applied: boolean, error?: LtsError) => void;
+/**
+ * Called once the end is stored (applied), was not the current attempt's (not applied), or could not be stored.
+ *
+ * @param hasEnded whether the run has ended with it
+ */
+export type Settled = (applied: boolean, error?: LtsError, hasEnded?: boolean) => void;
 
 /** Hints of an end, with those that only its settlement needs. */
 export interface SettleHints extends EndHints {
@@ -114,7 +118,7 @@ export class AttemptSettlement {
       throw new LtsError('LOADING', `the partition of run ${id} was released before its end`);
     const allHints = this.#withKeptEnding(execution, end, hints);
     const marked = withNextMarks(decide(execution, end.outcome, allHints, at), execution.policy, end.outcome, allHints);
-    const next = withRulesOpen(marked, execution, allHints);
+    const next = withLossAhead(withRulesOpen(marked, execution, allHints), execution, end.outcome);
     const stored = 'state' in next ? lastEnd(end, next.state === 'CANCELLED' ? execution.cancelReason : '') : end;
     return { kind: 'finish', partition, seq, attempt, end: stored, next, at };
   }
@@ -136,7 +140,7 @@ export class AttemptSettlement {
         if (finished.scheduleStopped && !hints.scheduleStopped) return resolve('scheduleStopped');
         resolve(undefined);
         if (finished.applied) follow.finished(execution, decision, finished);
-        settled(finished.applied);
+        settled(finished.applied, undefined, finished.applied && 'state' in decision.next);
       };
       pipeline.add(decision, onCommit, undefined, execution.nodeGroup);
     });

@@ -1,17 +1,19 @@
 import { LtsError } from '../../../../shared/errors/lts-error.ts';
 import type { LogLine__Output } from '../../../../shared/grpc/generated/lts/v1/LogLine.ts';
 import { isId } from '../../../../shared/ids.ts';
+import { endLogLimits } from '../../../../shared/log/end-log-limits.ts';
 import type { Logger } from '../../../../shared/log/logger.ts';
 import type { Clock } from '../../../../shared/time/clock.ts';
 import { Pacer } from '../../../../shared/time/pacer.ts';
 import type { WorkerSession } from '../dispatch/worker-session.ts';
 import type { Execution } from '../queue/owned-groups.ts';
+import { endLinesText } from '../../store/end-lines.ts';
 import type { LogRow } from '../../store/log-and-feedback-rows.ts';
 import type { QueueStore } from '../../store/queue-store.ts';
 import { storable, storableTime } from './storable.ts';
 
 /** A line from a worker, or from the tracker itself. */
-type GivenLine = Omit<LogLine__Output, 'cursor' | 'dropped' | 'tail_number' | 'drop_through'> & {
+export type GivenLine = Omit<LogLine__Output, 'cursor' | 'dropped' | 'tail_number' | 'drop_through'> & {
   tail_number?: number;
   drop_through?: number;
 };
@@ -138,6 +140,15 @@ export class LogIntake {
       },
     );
   }
+}
+
+/** Returns the lines of a result as they are stored with the end of its run. Undefined if they need rows of their own. */
+export function linesForEnd(attempt: number, lines: readonly GivenLine[]): string | undefined {
+  if (attempt !== 1 || lines.length === 0 || lines.length > endLogLimits.lines) return undefined;
+  let chars = 0;
+  for (const { text, truncated, tail_number: tailNumber } of lines)
+    chars += truncated || tailNumber ? Infinity : text.length;
+  return chars <= endLogLimits.chars ? endLinesText(lines.map(toRow)) : undefined;
 }
 
 /** Keeps a worker's report of progress. It is not stored. */

@@ -15,6 +15,7 @@ import type { QueueStore } from '../../store/queue-store.ts';
 import type { Outcome } from '../../store/transitions.ts';
 import type { LostAttempts } from './lost-attempts.ts';
 import type { AttemptSettlement } from './settle-attempt.ts';
+import type { LogIntake } from './take-logs.ts';
 import { ResultIntake } from './take-results.ts';
 
 /**
@@ -53,14 +54,16 @@ async function answer({
   } as unknown as WorkerSession;
   const workers = { touched: nothing, recordEnded: nothing } as unknown as WorkerDirectory;
   const lost = { ended: nothing } as unknown as LostAttempts;
-  const intake = new ResultIntake(
+  const intake = new ResultIntake({
     groups,
-    new CommitPipeline(store, events, new VirtualClock()),
-    {} as AttemptSettlement,
-    workers,
+    pipeline: new CommitPipeline(store, events, new VirtualClock()),
+    settlement: {} as AttemptSettlement,
+    directory: workers,
     lost,
-    silentLogger,
-  );
+    logs: {} as LogIntake,
+    clock: new VirtualClock(),
+    log: silentLogger,
+  });
   const result = {
     instance_id: newId(),
     attempt: 1,
@@ -69,6 +72,7 @@ async function answer({
     message: '',
     truncated: false,
     started_at: 0,
+    logs: [],
   };
   intake.take({ group: 'g' } as Worker, session, {
     sequence: 1,

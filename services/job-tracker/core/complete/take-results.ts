@@ -1,10 +1,12 @@
 import type { ResultRefusal } from '../../../../shared/grpc/generated/lts/v1/ResultRefusal.ts';
+import type { ReturnedTask__Output } from '../../../../shared/grpc/generated/lts/v1/ReturnedTask.ts';
 import type { Results__Output } from '../../../../shared/grpc/generated/lts/v1/Results.ts';
 import type { TaskResult__Output } from '../../../../shared/grpc/generated/lts/v1/TaskResult.ts';
 import { quoted } from '../../../../shared/errors/quoted.ts';
 import { isId } from '../../../../shared/ids.ts';
 import { builtInTypes } from '../../../../shared/job/built-in-jobs.ts';
 import type { Logger } from '../../../../shared/log/logger.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
 import type { Worker } from '../dispatch/worker.ts';
 import type { WorkerDirectory } from '../dispatch/worker-directory.ts';
 import type { WorkerSession } from '../dispatch/worker-session.ts';
@@ -13,6 +15,22 @@ import type { Execution, OwnedGroups } from '../queue/owned-groups.ts';
 import type { LostAttempts } from './lost-attempts.ts';
 import { endOf, unknownMembersOf } from './reported-end.ts';
 import type { AttemptSettlement } from './settle-attempt.ts';
+import { linesForEnd, type LogIntake } from './take-logs.ts';
+import type { AttemptEnd } from '../../store/transitions.ts';
+
+export interface ResultIntakeDeps {
+  groups: OwnedGroups;
+  pipeline: CommitPipeline;
+  settlement: AttemptSettlement;
+  directory: WorkerDirectory;
+  lost: LostAttempts;
+  logs: LogIntake;
+  clock: Clock;
+  log: Logger;
+}
+
+/** Gets the reason for which a result is refused, or none once it is stored. */
+type SettleResult = (reason?: ResultRefusal['reason']) => void;
 
 /** Takes results from workers (step 5). Each frame is acknowledged once all of its results are stored or refused. */
 export class ResultIntake {
@@ -21,22 +39,30 @@ export class ResultIntake {
   readonly #settlement: AttemptSettlement;
   readonly #workers: WorkerDirectory;
   readonly #lost: LostAttempts;
+  readonly #logs: LogIntake;
+  readonly #clock: Clock;
   readonly #log: Logger;
 
-  constructor(
-    groups: OwnedGroups,
-    pipeline: CommitPipeline,
-    settlement: AttemptSettlement,
-    workers: WorkerDirectory,
-    lost: LostAttempts,
-    log: Logger,
-  ) {
-    this.#groups = groups;
-    this.#pipeline = pipeline;
-    this.#settlement = settlement;
-    this.#workers = workers;
-    this.#lost = lost;
-    this.#log = log;
+  constructor(deps: ResultIntakeDeps) {
+    this.#groups = deps.groups;
+    this.#pipeline = deps.pipeline;
+    this.#settlement = deps.settlement;
+    this.#workers = deps.directory;
+    this.#lost = deps.lost;
+    this.#logs = deps.logs;
+    this.#clock = deps.clock;
+    this.#log = deps.log;
+  }
+
+  /** Takes back tasks that were sent ahead. The fence tells each from a later task with the same number. */
+  takeReturns(worker: Worker, tasks: readonly ReturnedTask__Output[]): void {
+    for (const { instance_id: id, fencing_token: fence } of tasks) {
+      const execution = this.#groups.executions.get(id);
+      if (execution?.fence !== fence || !execution.isAhead || !worker.executions.has(execution)) continue;
+      if (execution.finishing || this.#groups.isInDoubt(execution)) continue;
+      worker.pace.returned();
+      this.#lost.returned(execution);
+    }
   }
 
   take(worker: Worker, session: WorkerSession, frame: Results__Output): void {
@@ -83,7 +109,7 @@ export class ResultIntake {
   }
 
   /** Takes one result. LOADING tells the worker to keep the result and send it again. */
-  takeOne(worker: Worker, result: TaskResult__Output, settle: (reason?: ResultRefusal['reason']) => void): void {
+  takeOne(worker: Worker, result: TaskResult__Output, settle: SettleResult): void {
     const { instance_id: id } = result;
     const partition = this.#groups.partitionOf(worker.group);
     const owned = this.#groups.partitions.get(partition);
@@ -114,34 +140,67 @@ export class ResultIntake {
       if (!isAnswered) settle('REFUSAL_REASON_LOADING');
       isAnswered = true;
     };
+    const end = this.#endOf(worker, execution, result);
     this.#settlement.finish(
       execution,
-      endOf(result),
+      end,
       {
         retryAt: this.#workers.clocks.retryAt(worker, result),
         neverBegan: neverBegan(result),
+        // Only a call names its fence. A stream has a frame for returns.
+        isReturned: worker.polls && execution.isAhead && neverBegan(result),
         unreadBy: handsOver ? (reader?.readerId ?? execution.worker.incarnation) : undefined,
         unknownMembers,
         onDelayed,
         partsChecked,
       },
-      (applied, error) => {
+      (applied, error, hasEnded) => {
         if (isAnswered) return;
         if (error !== undefined)
           settle(error.reason === 'NOT_OWNER' ? 'REFUSAL_REASON_NOT_OWNER' : 'REFUSAL_REASON_LOADING');
-        else if (applied) settle();
-        else this.takeLate(worker.group, partition, result, settle);
+        else if (!applied) this.takeLate(worker.group, partition, result, settle);
+        else if (hasEnded && end.lines !== undefined) settle();
+        else this.#storeLines(worker.group, result, settle);
       },
     );
   }
 
-  /** Records a result whose attempt is over or unknown. A success spares the next attempt: `dispatch/late-result.ts`. */
-  takeLate(
+  /** Reads the end of an attempt, and learns from its duration what may be sent ahead. */
+  #endOf(worker: Worker, { type, isAhead, assignedAt }: Execution, result: TaskResult__Output): AttemptEnd {
+    const end = endOf(result);
+    end.lines = linesForEnd(result.attempt, result.logs);
+    if (neverBegan(result) && isAhead) worker.pace.returned();
+    // In played time, a task that waits for a slot would never go back.
+    if (end.startedAt === 0 || this.#clock.test !== undefined) return end;
+    const ranMs = Math.max(0, result.ended_at - result.started_at);
+    this.#workers.ofGroup(worker.group).runTimes.ran(type, ranMs);
+    worker.pace.ended(this.#clock.monotonic());
+    // The attempt will count as assigned then, so neither the worker's clock nor a delay of the result may move it much.
+    if (isAhead) end.startedAt = Math.max(assignedAt, Math.min(end.startedAt, this.#clock.now() - ranMs));
+    return end;
+  }
+
+  /** Stores the lines of a result that are not in the end of its run, and then settles the result. */
+  #storeLines(
     nodeGroup: string,
-    partition: number,
     result: TaskResult__Output,
-    settle: (reason?: ResultRefusal['reason']) => void,
+    settle: SettleResult,
+    reason?: ResultRefusal['reason'],
   ): void {
+    const { instance_id, attempt, logs } = result;
+    if (logs.length === 0) return settle(reason);
+    const lines = logs.map((line) => ({ ...line, instance_id, attempt }));
+    void this.#logs
+      .store(nodeGroup, lines)
+      .then(
+        () => settle(reason),
+        () => settle('REFUSAL_REASON_LOADING'),
+      )
+      .then(() => this.#workers.flush());
+  }
+
+  /** Records a result whose attempt is over or unknown. A success spares the next attempt: `dispatch/late-result.ts`. */
+  takeLate(nodeGroup: string, partition: number, result: TaskResult__Output, settle: SettleResult): void {
     const { instance_id: id, attempt } = result;
     if (!isId(id)) return settle('REFUSAL_REASON_UNKNOWN');
     const { outcome, message } = endOf(result);
@@ -152,7 +211,8 @@ export class ResultIntake {
           return settle(error.reason === 'NOT_OWNER' ? 'REFUSAL_REASON_NOT_OWNER' : 'REFUSAL_REASON_LOADING');
         const { known } = late;
         if (known) this.#log.info('run.late', { instanceId: id, attempt, outcome });
-        settle(known ? 'REFUSAL_REASON_STALE' : 'REFUSAL_REASON_UNKNOWN');
+        if (known) this.#storeLines(nodeGroup, result, settle, 'REFUSAL_REASON_STALE');
+        else settle('REFUSAL_REASON_UNKNOWN');
       },
       undefined,
       nodeGroup,

@@ -91,6 +91,7 @@ class Fixture {
       credits: 1_000,
       executions: new Set(),
       hasStray: () => false,
+      hasRoomAhead: () => false,
       resend: [],
     } as unknown as Worker;
     const workers = new GroupWorkers();
@@ -328,6 +329,7 @@ describe('Dispatcher of workers that run some types only', () => {
         confirmed: true,
         available: true,
         credits,
+        hasRoomAhead: () => false,
         executions: new Set(),
         resend: [],
         runs: (type: string) => types.length === 0 || types.includes(type),

@@ -10,15 +10,16 @@ import { busyOf, type Execution, type GroupQueue, type OwnedGroups } from '../qu
 import type { ReadyRow, RunPolicy } from '../../store/queue-rows.ts';
 import { compareReady } from '../../store/ready-key.ts';
 import type { RunState } from '../../store/run-state-store.ts';
+import { nextForSlot, workerAhead } from './ahead/choose-ahead.ts';
 import { shiftClaiming } from './claiming-rows.ts';
-import type { GroupWorkers } from './group-workers.ts';
+import type { GroupWorkers, Taken } from './group-workers.ts';
 import { type LateRunDeps, LateRuns } from './late-runs.ts';
 import { hasPlacement, ReadyReads, type ReadyStore } from './ready-reads.ts';
 import { Reservation, type StartingRun } from './reservation.ts';
 import { TaskSender, type TaskSenderDeps } from './task-sender.ts';
 import type { WorkerDirectory } from './worker-directory.ts';
 import { ruleFor } from '../../store/run-marks.ts';
-import { readDemand } from '../../store/demand.ts';
+import { demandOf, readDemand } from '../../store/demand.ts';
 
 export interface DispatcherDeps extends TaskSenderDeps {
   follow: FollowCommits;
@@ -45,7 +46,7 @@ const minRateWaitMs = 10;
 
 /**
  * Step 3: gives ready jobs to workers with free slots. Each attempt is stored before its task is sent. Its slot is
- * reserved before that, so a worker never gets more tasks than it has slots.
+ * reserved before that, so a worker gets no more tasks than it has slots, apart from short ones ahead (`ahead/`).
  */
 export class Dispatcher {
   readonly lateRuns: LateRuns;
@@ -155,11 +156,29 @@ export class Dispatcher {
       // This row may share no free worker (separation.ts). It waits aside, so that the rows behind it can start.
       if (!group.ready.aside.add(row)) return this.putInReadySet(group, row);
     }
+    this.#startAhead(group, workers);
     this.#reads.refill(group);
     if (group.held > 0) this.#onSlotsLeft(group);
     const mayHaveFreeSlot = workers.selective || workers.peek('') !== undefined;
     if (mayHaveFreeSlot && group.gate.reachedLimit(busyOf(group), this.#clock) === undefined)
       this.#reads.searchFurther(group, workers);
+  }
+
+  /** Sends ready rows to busy workers, once the free slots have got theirs. */
+  #startAhead(group: GroupQueue, workers: GroupWorkers): void {
+    for (let row = nextForSlot(group, workers); row !== undefined; row = nextForSlot(group, workers)) {
+      if (this.#runParts.check({ partition: group.partition, nodeGroup: group.name }, row.policy) !== undefined) return;
+      const reservation = this.#reserveAhead(group, workers, row, row.job?.length ?? group.largeJobBytes);
+      if (reservation === undefined) return;
+      const demand = demandOf(row);
+      group.ready.shiftWhere((each) => each === demand);
+      this.#start(group, row, reservation);
+    }
+  }
+
+  /** Asks the workers of a group for the tasks that they hold ahead, because its limits have changed. */
+  recall(group: GroupQueue): void {
+    for (const worker of this.#workers.ofGroup(group.name).all) worker.recall();
   }
 
   /** Whether the row may have passed its `start_within`. It comes back if it has not. */
@@ -239,12 +258,24 @@ export class Dispatcher {
     return row ?? (ready.further.size > 0 ? ready.further.take(workers.freeDemands(ready.further.known)) : undefined);
   }
 
+  /** Reserves a slot for a new run, so that its first attempt can be stored in the same commit. */
+  reserve(group: GroupQueue, job: StartingRun, bytes: number): Reservation | undefined {
+    const workers = this.#workersIfNext(group, job, group.held);
+    return workers && this.#reserveSlot(group, workers, job, bytes);
+  }
+
   /**
-   * Reserves a slot for a new run, so that its first attempt can be stored in the same commit.
+   * Like `reserve`, but a busy worker may get the run ahead.
    *
    * @param held number of held admits that go before it
    */
-  reserve(group: GroupQueue, job: StartingRun, bytes: number, held = group.held): Reservation | undefined {
+  reserveOrAhead(group: GroupQueue, job: StartingRun, bytes: number, held = group.held): Reservation | undefined {
+    const workers = this.#workersIfNext(group, job, held);
+    return workers && (this.#reserveSlot(group, workers, job, bytes) ?? this.#reserveAhead(group, workers, job, bytes));
+  }
+
+  /** Returns the workers of the group if a new run may start without going through the queue. */
+  #workersIfNext(group: GroupQueue, job: StartingRun, held: number): GroupWorkers | undefined {
     if (
       group.queuedKeys.has(job.policy.limitKey) ||
       !group.places.allows(job.policy) ||
@@ -259,8 +290,7 @@ export class Dispatcher {
     // remains for each.
     const jobsAhead = readyAhead(group, workers) + group.admitting + held;
     const mayPass = !workers.selective && !group.gate.isLimited && ruleFor(job.policy) === undefined;
-    if (jobsAhead > 0 && !(mayPass && workers.haveMoreFree(jobsAhead))) return undefined;
-    return this.#reserveSlot(group, workers, job, bytes);
+    return jobsAhead > 0 && !(mayPass && workers.haveMoreFree(jobsAhead)) ? undefined : workers;
   }
 
   /**
@@ -280,16 +310,21 @@ export class Dispatcher {
   }
 
   #reserveSlot(group: GroupQueue, workers: GroupWorkers, job: StartingRun, bytes: number): Reservation | undefined {
+    return this.#reserve(group, job, bytes, () => workers.take(job, riskOf(job)));
+  }
+
+  #reserveAhead(group: GroupQueue, workers: GroupWorkers, job: StartingRun, bytes: number): Reservation | undefined {
+    const worker = workerAhead(group, workers, job);
+    return worker && this.#reserve(group, job, bytes, () => ({ worker, isAhead: true }));
+  }
+
+  #reserve(group: GroupQueue, job: StartingRun, bytes: number, take: () => Taken | undefined): Reservation | undefined {
     const partition = this.#groups.partitions.get(group.partition);
-    const taken = partition === undefined ? undefined : workers.take(job, riskOf(job));
+    const taken = partition && take();
     if (partition === undefined || taken?.worker.session === undefined) return undefined;
-    return new Reservation(
-      group,
-      job,
-      { worker: taken.worker, end: taken.end, session: taken.worker.session },
-      bytes,
-      this.#groups.nextFence(partition),
-    );
+    const { worker, end, isAhead } = taken;
+    const session = taken.worker.session;
+    return new Reservation(group, job, { worker, end, isAhead, session }, bytes, this.#groups.nextFence(partition));
   }
 
   /**

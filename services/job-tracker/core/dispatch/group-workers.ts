@@ -3,6 +3,7 @@ import { type LossRisk, riskOf } from '../queue/loss-risk.ts';
 import type { Execution } from '../queue/owned-groups.ts';
 import type { PlacementRule } from '../../store/placement-rule.ts';
 import type { ReadyRow } from '../../store/queue-rows.ts';
+import { RunTimes } from './ahead/paces.ts';
 import { chooseWorker, claimableWorkers, mayRun } from './choose-worker.ts';
 import { type DeclaredTypes, joinDeclarations } from './declared-types.ts';
 import { nextReaders } from './next-readers.ts';
@@ -27,6 +28,8 @@ export interface Taken {
   worker: Worker;
   /** Callback for when the start is stored or has failed. */
   end?: EndStart | undefined;
+  /** Whether the worker has no free slot, and gets the task ahead. */
+  isAhead?: true | undefined;
 }
 
 /** The workers of one group. They take turns at the starts. */
@@ -38,7 +41,11 @@ export class GroupWorkers {
   readonly resending = new Set<Worker>();
   readonly usage = new NodeUsage(this.all);
   readonly separation: Separation;
+  readonly runTimes = new RunTimes();
+  readonly #clock: Pick<Clock, 'monotonic'>;
   #order: Worker[] = [];
+  /** Position of the worker that has got the last task ahead. */
+  #lastAhead = 0;
   #next = 0;
   /** Number of jobs that the next worker has got in its turn. */
   #takenInTurn = 0;
@@ -56,6 +63,7 @@ export class GroupWorkers {
   differ = false;
 
   constructor(clock: Pick<Clock, 'monotonic'> = systemClock) {
+    this.#clock = clock;
     this.separation = new Separation(this.all, clock);
     this.#turns = new TurnLengths(clock);
   }
@@ -101,6 +109,19 @@ export class GroupWorkers {
   /** Returns a worker with a free slot and a runner for the type. "" means any type. */
   peek(type: string): Worker | undefined {
     return this.#find(type)?.worker;
+  }
+
+  /** Returns a worker with room for a task ahead. One worker is filled before the next, so that its tasks share a frame. */
+  findAhead(allows: Allows): Worker | undefined {
+    const [count, now] = [this.#order.length, this.#clock.monotonic()];
+    for (let step = 0; step < count; step++) {
+      const index = (this.#lastAhead + step) % count;
+      const worker = this.#order[index] as Worker;
+      if (!worker.hasRoomAhead(now) || !allows(worker)) continue;
+      this.#lastAhead = index;
+      return worker;
+    }
+    return undefined;
   }
 
   /** Whether a worker with a free slot can start the job now. */

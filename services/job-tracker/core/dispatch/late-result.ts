@@ -7,7 +7,7 @@ export function lateResultFor(
   store: WithStatus<'listAttempts'>,
   { id, attempt, lostTimes, retryTimes, policy }: Execution,
 ): Promise<string | undefined> | undefined {
-  if (lostTimes === 0 && (retryTimes === 0 || policy.timeoutMs === 0)) return undefined;
+  if (lostTimes === 0 && !policy.wasLostAhead && (retryTimes === 0 || policy.timeoutMs === 0)) return undefined;
   return store.status.listAttempts(id).then((attempts) => {
     const last = attempts.findLast((each) => each.attempt < attempt && mayHaveBegun(each));
     return last?.lateOutcome === 'SUCCESS' ? last.lateMessage : undefined;

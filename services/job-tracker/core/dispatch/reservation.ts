@@ -12,16 +12,17 @@ export interface StartingRun {
   type: string;
   policy: RunPolicy;
   attempts?: number;
+  retryTimes?: number;
   lostTimes?: number;
 }
 
-/** A free slot of a worker, kept for an attempt while its commit is on the way. */
+/** A free slot of a worker, or its room for a task ahead, kept for an attempt while its commit is on the way. */
 export class Reservation {
   readonly worker: Worker;
   /** The stream that has the slot. The worker may have reconnected by the end of the commit. */
   readonly session: WorkerSession;
   /** The worker and the fence that the transition stores. */
-  readonly start: { worker: WorkerIdentity; fence: number };
+  readonly start: { worker: WorkerIdentity; fence: number; isAhead: true | undefined };
   /** The policy of the run, which the transition must store too. A run that has not begun gets the rules of its worker. */
   readonly policy: RunPolicy;
   readonly #group: GroupQueue;
@@ -42,7 +43,7 @@ export class Reservation {
     this.worker = worker;
     this.#end = taken.end;
     this.session = session;
-    this.start = { worker: worker.identity, fence };
+    this.start = { worker: worker.identity, fence, isAhead: taken.isAhead };
     const hasBegun = (run.attempts ?? 0) > (run.policy.unbegunAttempts ?? 0);
     this.policy = hasBegun ? run.policy : withTypeRules(run.policy, worker.declared.get(run.type)?.rules);
     this.#group = group;

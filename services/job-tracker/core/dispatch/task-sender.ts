@@ -7,6 +7,8 @@ import type { Execution, OwnedGroups } from '../queue/owned-groups.ts';
 import { type FilledRules, filledFields } from '../../store/common/open-rules.ts';
 import type { RunState } from '../../store/run-state-store.ts';
 import type { WithStatus } from '../../store/status-store.ts';
+import { isLimited } from './ahead/choose-ahead.ts';
+import { beginWithinMs } from './ahead/paces.ts';
 import { keptEndingFor } from './kept-ending.ts';
 import { isTooLate } from './late-runs.ts';
 import type { Reservation } from './reservation.ts';
@@ -57,9 +59,14 @@ export class TaskSender {
   /** Sends the task of an attempt that has just been committed. */
   sendFirst(execution: Execution, { worker, session }: Reservation, job: Buffer, state?: RunState): void {
     const { directory } = this.#deps;
-    if (worker.hasStray(execution)) directory.giveUp(execution);
+    if (worker.hasStray(execution) || this.#missedRecall(execution, worker)) directory.giveUp(execution);
     else if (!session.closed && worker.session === session) this.#send(worker, session, execution, { job, state });
     else directory.notSent(worker, execution);
+  }
+
+  /** Whether the task would go ahead although a drain or a limit has come during its commit. */
+  #missedRecall({ isAhead, nodeGroup, partition, type }: Execution, worker: Worker): boolean {
+    return isAhead && (worker.drained || isLimited(this.#deps.groups.group(nodeGroup, partition), type));
   }
 
   /** Sends the attempts that the store has given to the worker and the worker does not have. They keep their numbers. */
@@ -153,6 +160,7 @@ export class TaskSender {
       scheduled_time: execution.policy.rootTime ?? execution.scheduledAt,
       fencing_token: execution.fence,
       retry_times: execution.retryTimes,
+      ...(execution.isAhead && { begin_within: beginWithinMs }),
       ...(execution.attempt > 1 && runParts.hasParts(execution.id) && { has_parts: true }),
       ...(state && { run_state: state }),
       ...(execution.policy.inherited?.withheldCheckpoint && !state?.checkpoint && { withheld_checkpoint: true }),

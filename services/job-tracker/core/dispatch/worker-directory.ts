@@ -162,6 +162,7 @@ export class WorkerDirectory {
     for (const worker of this.#byIncarnation.values()) {
       const before = worker.drained;
       worker.drained = this.#settings.isDrained(worker.identity.nodeId);
+      if (worker.drained && !before) worker.recall();
       // Jobs that wait for a drained node may now run elsewhere.
       if (before !== worker.drained) this.#events.slotsChanged(worker.group);
     }

@@ -30,6 +30,8 @@ export class WorkerExecutions extends Set<Execution> {
   readonly lostBefore = new Set<Execution>();
   readonly onLastChance = new Set<Execution>();
   readonly #joined = new WeakSet<Execution>();
+  /** Number of attempts that were sent ahead. */
+  ahead = 0;
 
   override add(execution: Execution): this {
     const risk = riskOf(execution);
@@ -39,6 +41,7 @@ export class WorkerExecutions extends Set<Execution> {
       this.#booking.add(execution);
       this.booked.change(needs, 1);
     }
+    if (execution.isAhead && !this.has(execution)) this.ahead++;
     return super.add(execution);
   }
 
@@ -46,6 +49,7 @@ export class WorkerExecutions extends Set<Execution> {
     this.unbook(execution);
     if (this.atRisk.size > 0 && this.atRisk.delete(execution))
       for (const set of [this.fragile, this.lostBefore, this.onLastChance]) set.delete(execution);
+    if (execution.isAhead && this.has(execution)) this.ahead--;
     return super.delete(execution);
   }
 
@@ -55,6 +59,7 @@ export class WorkerExecutions extends Set<Execution> {
     this.fragile.clear();
     this.lostBefore.clear();
     this.onLastChance.clear();
+    this.ahead = 0;
     super.clear();
   }
 

@@ -51,6 +51,8 @@ const [ackGatherMs, manyResults] = [20, 200];
 export class WorkerSession {
   /** Total of all credits that the worker has granted. */
   granted = 0;
+  /** Number of tasks ahead that the open polls of a worker want. */
+  wantedAhead = 0;
   /** Number of tasks that were written or wait to be written. */
   sent = 0;
   /** Arrival time of the worker's last frame, in monotonic milliseconds. */
@@ -94,7 +96,13 @@ export class WorkerSession {
 
   /** Number of tasks that may still be started for this session. */
   get credits(): number {
-    return this.closed || this.#heldBytes >= maxHeldBytes ? 0 : Math.max(0, this.granted - this.sent - this.#reserved);
+    return this.creditsWith(0);
+  }
+
+  /** Returns the credits if the worker may have so many tasks beyond its grants. */
+  creditsWith(ahead: number): number {
+    const isFull = this.closed || this.#heldBytes >= maxHeldBytes;
+    return isFull ? 0 : Math.max(0, this.granted + ahead - this.sent - this.#reserved);
   }
 
   /**
@@ -178,6 +186,10 @@ export class WorkerSession {
 
   drain(owner: string): void {
     this.#now({ drain: { owner } });
+  }
+
+  recall(): void {
+    this.#now({ recall: {} });
   }
 
   task(task: RawTask): void {

@@ -7,6 +7,7 @@ import type { Timer } from '../../../../shared/time/clock.ts';
 import type { Execution } from '../queue/owned-groups.ts';
 import type { PlacementRule, StoredRule } from '../../store/placement-rule.ts';
 import type { WorkerIdentity } from '../../store/queue-rows.ts';
+import { WorkerPace } from './ahead/paces.ts';
 import { type DeclaredTypes, declaredTypesOf } from './declared-types.ts';
 import { leaseMsOf } from './polling/poll-incarnation.ts';
 import { WorkerExecutions } from './worker-executions.ts';
@@ -66,6 +67,9 @@ export class Worker {
   cutsJobs = false;
   /** Types whose jobs it cuts into shards, although it has no runner for them. */
   cutTypes: ReadonlySet<string> = new Set();
+  /** Whether its stream takes tasks ahead. A worker that polls asks for them in each poll. */
+  takesAhead = false;
+  readonly pace = new WorkerPace();
   /** Whether it can run workflows. */
   runsWorkflows = false;
   /** Set if it is no worker of its group, but only coordinates: see `shared-coordinators.ts`. */
@@ -133,6 +137,7 @@ export class Worker {
       kept_endings,
       journal_chunks,
       type_rules,
+      takes_ahead: takesAhead,
     }: Hello__Output,
     address: string,
   ): void {
@@ -151,6 +156,7 @@ export class Worker {
     this.cutsJobs = shards;
     this.cutTypes = new Set(cutTypes);
     this.runsWorkflows = workflows;
+    this.takesAhead = takesAhead && !coordinator;
     this.coordinator = coordinator;
     this.predecessors = new Set(predecessors);
   }
@@ -233,6 +239,18 @@ export class Worker {
   /** Number of tasks that may be started for it now. */
   get credits(): number {
     return this.drained || this.leaving || this.isBlocked ? 0 : this.ownCredits;
+  }
+
+  /** Whether a further task may be sent to it ahead of a free slot. @param now monotonic */
+  hasRoomAhead(now: number): boolean {
+    const { session } = this;
+    if (session === undefined || !this.available || this.isBlocked || this.resend.length > 0) return false;
+    return session.creditsWith(this.takesAhead ? this.pace.room(now) : session.wantedAhead) > 0;
+  }
+
+  /** Asks for the tasks that it holds ahead. */
+  recall(): void {
+    if (this.executions.ahead > 0) this.session?.recall();
   }
 
   /** Number of tasks that may be sent to it again. A drained worker still completes what it was given. */

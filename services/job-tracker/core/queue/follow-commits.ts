@@ -172,6 +172,7 @@ export class FollowCommits {
       fence: reservation.start.fence,
       worker: reservation.start.worker,
       assignedAt: at,
+      isAhead: reservation.start.isAhead === true,
       cancelling: false,
       retryTimes: row.retryTimes,
       lostTimes: row.lostTimes,
@@ -183,6 +184,12 @@ export class FollowCommits {
   finished(execution: Execution, { next, at, end }: Pick<Finish, 'next' | 'at' | 'end'>, outcome: FinishOutcome): void {
     const group = this.#groups.group(execution.nodeGroup, execution.partition);
     this.#groups.end(execution);
+    const isReturned = !('state' in next) && next.isReturned === true;
+    // Only the end of an attempt that was sent ahead tells when it has begun.
+    if (execution.isAhead && !isReturned) {
+      execution.assignedAt = Math.max(execution.assignedAt, end.startedAt);
+      this.#countStart(execution);
+    }
     this.#listener.attemptEnded(execution, !('state' in next) && ['EXCEPTION', 'LATER', 'LOST'].includes(end.outcome));
     if (outcome.owedTo !== undefined)
       this.#listener.resultOwed(outcome.owedTo, execution.id, execution, { next, at, end });
@@ -195,7 +202,8 @@ export class FollowCommits {
         : 'cancelled';
     const isPart = execution.policy.parent !== undefined;
     const sleeps = runsAgain && end.outcome === 'SLEEPS';
-    if (!sleeps) this.#listener.counter.ended(group.name, execution.type, how, at - execution.assignedAt, isPart);
+    if (!sleeps && !isReturned)
+      this.#listener.counter.ended(group.name, execution.type, how, at - execution.assignedAt, isPart);
     if (!runsAgain) group.places.ended(execution.id);
     if (!runsAgain && execution.policy.step) this.#listener.stepEnded(execution, next.state, end);
     if (!runsAgain) this.#listener.runs.ended(execution.id, { execution, finish: { next, at, end } });
@@ -343,6 +351,13 @@ export class FollowCommits {
     if (placement === 'heldByKey') group.heldByKey--;
   }
 
+  #countStart(run: Execution): void {
+    // The scheduled time of a run can be before its creation. A key gives its runs a new due time.
+    const dueAt = run.policy.limitKey === undefined ? run.dueAt : Math.min(run.dueAt, run.scheduledAt);
+    const waitedMs = run.attempt === 1 ? run.assignedAt - Math.max(dueAt, timeOfId(run.id)) : undefined;
+    this.#listener.counter.started(run.nodeGroup, run.type, waitedMs);
+  }
+
   #startNew(made: NewInstance, seq: number, reservation: Reservation, job: Buffer): void {
     this.#execute(made.partition, reservation, job, undefined, {
       seq,
@@ -356,6 +371,7 @@ export class FollowCommits {
       fence: reservation.start.fence,
       worker: reservation.start.worker,
       assignedAt: made.createdAt,
+      isAhead: reservation.start.isAhead === true,
       cancelling: false,
       retryTimes: 0,
       lostTimes: 0,
@@ -374,10 +390,7 @@ export class FollowCommits {
     // store.
     if (!this.#groups.isOf(partition, row.fence)) return;
     const execution = this.#groups.execute(row, partition);
-    // The scheduled time of a run can be before its creation. A key gives its runs a new due time.
-    const dueAt = row.policy.limitKey === undefined ? row.dueAt : Math.min(row.dueAt, row.scheduledAt);
-    const waitedMs = row.attempt === 1 ? row.assignedAt - Math.max(dueAt, timeOfId(row.id)) : undefined;
-    this.#listener.counter.started(row.nodeGroup, row.type, waitedMs);
+    if (!row.isAhead) this.#countStart(execution);
     reservation.worker.executions.add(execution);
     this.#listener.sendTask(execution, reservation, job, state);
     const group = row.policy.parent === undefined ? undefined : this.#groups.groups.get(row.nodeGroup);

@@ -210,6 +210,7 @@ export class OwnedGroups {
       fence: row.fence,
       worker: row.worker,
       assignedAt: row.assignedAt,
+      isAhead: row.isAhead,
       cancelling: row.cancelling,
       retryTimes: row.retryTimes,
       lostTimes: row.lostTimes,

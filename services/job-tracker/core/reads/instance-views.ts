@@ -10,6 +10,7 @@ import type { Queue } from '../../../../shared/grpc/generated/lts/v1/Queue.ts';
 import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
 import { withoutSecrets } from '../../../../shared/job/built-in-jobs.ts';
 import { isTruncated } from '../../../../shared/text/truncated.ts';
+import { heldBy } from '../dispatch/ahead/choose-ahead.ts';
 import { freeSlotsOf } from '../dispatch/worker.ts';
 import type { WorkerDirectory } from '../dispatch/worker-directory.ts';
 import type { AttemptOutcome } from '../../store/instance-state.ts';
@@ -133,13 +134,14 @@ export function toQueue(
   const workers = [...directory.ofGroup(name).all].filter(
     (worker) => worker.session !== undefined && !worker.coordinator,
   );
+  const held = heldBy(workers);
   return {
     node_group: name,
     waiting: group?.waiting ?? 0,
     held_by_key: group?.heldByKey ?? 0,
     has_keys: group?.keyLimits !== undefined,
-    ready: group?.readyCount ?? 0,
-    executing: group?.executing ?? 0,
+    ready: (group?.readyCount ?? 0) + held,
+    executing: (group?.executing ?? 0) - held,
     oldest_ready_at: (group && oldestReadyAt(group)) ?? 0,
     workers: workers.length,
     free_slots: workers.reduce((sum, worker) => sum + freeSlotsOf(worker), 0),

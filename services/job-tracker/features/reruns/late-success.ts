@@ -4,8 +4,10 @@ import { partPages } from '../../core/queue/part-pages.ts';
 import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 
 /** Whether a run without success may have lost an attempt. Only such a run is worth a read of its attempts. */
-function mayHaveLateSuccess({ state, attempts, lostTimes }: InstanceRow): boolean {
-  return state !== 'SUCCEEDED' && attempts > 0 && (state === 'LOST' || state === 'CANCELLED' || lostTimes > 0);
+function mayHaveLateSuccess({ state, attempts, retryTimes, lostTimes }: InstanceRow): boolean {
+  // The loss of an attempt that was sent ahead is not counted.
+  const mayHaveLost = lostTimes > 0 || attempts > retryTimes + 1;
+  return state !== 'SUCCEEDED' && attempts > 0 && (state === 'LOST' || state === 'CANCELLED' || mayHaveLost);
 }
 
 /** Returns a text if a run counts as failed although its work is done. */

@@ -23,7 +23,7 @@ export interface LimitSettingDeps {
   ownership: Pick<Ownership, 'require'>;
   groups: OwnedGroups;
   pipeline: CommitPipeline;
-  dispatcher: Pick<Dispatcher, 'dispatch'>;
+  dispatcher: Pick<Dispatcher, 'dispatch' | 'recall'>;
   store: WithStatus<'findKeys'>;
   clock: Pick<Clock, 'now'>;
 }
@@ -105,6 +105,7 @@ export class LimitSetting {
         if (error !== undefined) return reject(error);
         const group = groups.group(nodeGroup, partition);
         groups.limit(group, limit.limits);
+        dispatcher.recall(group);
         dispatcher.dispatch(group);
         resolve(toLimits(group) ?? {});
       };

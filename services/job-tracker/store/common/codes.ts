@@ -86,10 +86,11 @@ export function leftBy(code: number): LeftRuns['by'] {
   return by;
 }
 
-export const outlivesScheduleCode = -2;
+export const [outlivesScheduleCode, returnedCode] = [-2, -3];
 
-/** Returns the number that an encoded end has in place of a final state. It is negative for a hand-over. */
-export function nextAttemptCode({ isHandOver, outlivesSchedule }: NextAttempt): number {
+/** Returns the number that an encoded end has in place of a final state. It is negative for a hand-over or a return. */
+export function nextAttemptCode({ isHandOver, outlivesSchedule, isReturned }: NextAttempt): number {
+  if (isReturned) return returnedCode;
   if (outlivesSchedule) return outlivesScheduleCode;
   return isHandOver ? -1 : 0;
 }

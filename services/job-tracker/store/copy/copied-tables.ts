@@ -23,7 +23,7 @@ export const notFilled: Record<string, readonly string[]> = {
   'each process of a tracker writes its own': ['write_mark'],
   'it is numbered again': ['audit.seq'],
   'trackers register again': ['registry_session', 'registry_entry', 'registry_document'],
-  'only runs that are with a worker have it': ['live.is_last'],
+  'only runs that are with a worker have it': ['live.is_last', 'live.is_ahead'],
 };
 
 /** Tables of SQLite that no query of `copiedTables` reads, by the reason. */
@@ -130,10 +130,11 @@ export const copiedTables: readonly CopiedTable[] = [
       ['checkpoint', 'text'],
       ['dismissal', 'text'],
       ['result', 'text'],
+      ['lines', 'text'],
     ],
     select: `SELECT e.seq, e.ended_at, uuid(i.id), e.state, e.outcome, e.truncated, e.late_outcome, e.attempts, e.retry_times, e.lost_times,
         e.worker_id, e.fence, e.assigned_at, e.started_at, e.owed, e.message, e.late_message, e.end_cause, e.unseen, e.signals, e.checkpoint,
-        e.dismissal, e.result
+        e.dismissal, e.result, e.lines
       FROM ended e JOIN instance i ON i.seq = e.seq`,
   },
   {

@@ -48,7 +48,7 @@ const frozen: Record<string, string> = {
   '0042_log_tail.sql': '62278b6d44022433c9db04588e30e88cade4675d4a412c6f459eb1a95a6555f8',
   '0043_failures.sql': 'ad3b7086a07cc3765c9b4efc503ee9065ec5d52a591af0905ac120b807dbc425',
   '0044_manual_runs.sql': '400e33a51c54335256a2fe55e50b2de6cd078cd144cbc06ce4b28f9bbc772c28',
-  '0045_release_0_26.sql': '8272ea994436f96ff67d4c5bc701e6fa9fe63f58355ca32a7dde614f528c2c85',
+  '0045_release_0_26.sql': '99b40d983f72ece1c5b411e2d486240cc6ddcab4c48aaeb6f6faa7283dfc7de2',
 };
 
 describe('the migrations of PostgreSQL', () => {

@@ -145,6 +145,7 @@ const ownFields = Object.keys({
   retry: true,
   open: true,
   unbegunAttempts: true,
+  wasLostAhead: true,
   fromType: true,
   inheritsAtMostOnce: true,
   maxParallel: true,

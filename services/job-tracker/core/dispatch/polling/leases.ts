@@ -1,5 +1,6 @@
 import type { Clock } from '../../../../../shared/time/clock.ts';
 import type { Execution } from '../../queue/owned-groups.ts';
+import { beginWithinMs } from '../ahead/paces.ts';
 import { leaseMsOf } from './poll-incarnation.ts';
 
 /** The lease of an attempt. Times are monotonic milliseconds. */
@@ -37,7 +38,8 @@ export class Leases {
     const lengthMs = leaseMsOf(execution.worker.incarnation);
     if (lengthMs === undefined) return undefined;
     const now = this.#clock.monotonic();
-    const timesOutAt = now + (execution.policy.timeoutMs || Number.POSITIVE_INFINITY);
+    const beginsBy = execution.isAhead ? now + beginWithinMs : now;
+    const timesOutAt = beginsBy + (execution.policy.timeoutMs || Number.POSITIVE_INFINITY);
     // Workers extend their leases in real time, which a test outruns.
     const until = this.#clock.test ? Number.POSITIVE_INFINITY : now + lengthMs + extraMs;
     const lease = { lengthMs, timesOutAt, until, knowsTimeout: false };

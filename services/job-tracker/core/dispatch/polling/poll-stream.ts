@@ -14,7 +14,15 @@ export interface PollEvents {
   wantsMore(): void;
 }
 
-interface Poll {
+/** The tasks that a poll asks for. */
+export interface Wanted {
+  /** Tasks that begin at once. */
+  readonly slots: number;
+  /** Further tasks, which wait on the caller for a slot. */
+  readonly ahead: number;
+}
+
+interface Poll extends Wanted {
   readonly maxTasks: number;
   readonly timer: Timer;
   /** Whether its wait is over. */
@@ -46,6 +54,7 @@ export class PollStream implements SessionStream {
   #isPlanned = false;
   /** Whether the tracker is about to stop, so that no poll waits. */
   #isDraining = false;
+  #isRecalled = false;
 
   constructor(events: PollEvents, clock: Clock) {
     this.#events = events;
@@ -63,19 +72,29 @@ export class PollStream implements SessionStream {
   }
 
   /** Opens a poll. It resolves without tasks when its caller leaves. */
-  poll(maxTasks: number, waitMs: number, left: AbortSignal): Promise<RawTask[]> {
+  poll({ slots, ahead }: Wanted, waitMs: number, left: AbortSignal): Promise<RawTask[]> {
+    const maxTasks = slots + ahead;
     return new Promise((answer) => {
       const due = (): void => {
         poll.isDue = true;
         this.#settle();
       };
-      const poll: Poll = { maxTasks, answer, isDue: false, timer: this.#clock.after(waitMs, due, { unref: true }) };
+      const timer = this.#clock.after(waitMs, due, { unref: true });
+      const poll: Poll = { slots, ahead, maxTasks, answer, isDue: false, timer };
       this.#polls.add(poll);
       this.#wanted += maxTasks;
+      this.session.wantedAhead += ahead;
       this.#grant();
       left.addEventListener('abort', () => this.#close(poll, []), { once: true });
       this.#events.wantsMore();
     });
+  }
+
+  /** Whether the caller must return the tasks that it holds ahead. It says so once. */
+  takeRecall(): boolean {
+    const isRecalled = this.#isRecalled;
+    this.#isRecalled = false;
+    return isRecalled;
   }
 
   /** Answers all polls. The attempts of tasks that are left over belong to the next owner. */
@@ -110,7 +129,9 @@ export class PollStream implements SessionStream {
     return this.session.reserved + this.session.sent - this.#written;
   }
 
-  #write({ tasks, drain }: RawWorkResponse): void {
+  #write({ tasks, drain, recall, cancels }: RawWorkResponse): void {
+    // A cancelled task may be among those that the caller holds.
+    if (recall ?? cancels) this.#isRecalled = true;
     if (!tasks && !drain) return;
     this.#isDraining ||= Boolean(drain);
     this.#tasks.push(...(tasks?.tasks ?? []));
@@ -143,6 +164,7 @@ export class PollStream implements SessionStream {
     if (!this.#polls.delete(poll)) return;
     poll.timer.cancel();
     this.#wanted -= poll.maxTasks;
+    this.session.wantedAhead -= poll.ahead;
     this.#grant();
     poll.answer(tasks);
     // Its tasks need another poll, or must go back.
@@ -150,6 +172,6 @@ export class PollStream implements SessionStream {
   }
 
   #grant(): void {
-    this.session.granted = this.#written - this.#tasks.length + this.#wanted;
+    this.session.granted = this.#written - this.#tasks.length + this.#wanted - this.session.wantedAhead;
   }
 }

@@ -16,8 +16,17 @@ import type { RawTask } from '../worker-session.ts';
 /** A checked poll, with all defaults filled in. */
 export type PollRequest = Omit<TakeTasksRequest__Output, 'wait' | '_wait'> & { wait: number };
 
+/** The reply to a poll. */
+export interface Polled {
+  tasks: RawTask[];
+  recall?: boolean;
+}
+
 /** Maximum numbers of open polls, and of callers. */
 export const pollLimits = { perGroup: 2_000, perTracker: 10_000 } as const;
+
+/** Maximum number of tasks in a reply. */
+export const maxPolledTasks = 1_000;
 
 /** Time after a goodbye within which a poll of the same caller counts as sent before it. */
 const latePollsMs = 3_000;
@@ -67,24 +76,27 @@ export class PollingWorkers {
   }
 
   /** Answers a poll for a group that is open here. Throws TOO_MANY_CALLS. */
-  async take(request: PollRequest, address: string, left: AbortSignal): Promise<RawTask[]> {
-    if (left.aborted) return [];
+  async take(request: PollRequest, address: string, left: AbortSignal): Promise<Polled> {
+    if (left.aborted) return { tasks: [] };
     this.#polls.add(request.node_group);
     try {
       if (this.#hasJustLeft(request)) {
         await this.#deps.clock.sleep(Math.min(request.wait, latePollHeldMs));
-        return [];
+        return { tasks: [] };
       }
       const [worker, stream] = this.#join(request, address);
       worker.leaving = false;
       this.#gone.delete(worker);
-      const { release, host, pid, version } = request;
-      let workThreads = stream.wanted + request.max_tasks;
+      const { release, host, pid, version, max_tasks: slots, held } = request;
+      const { session } = stream;
+      let workThreads = stream.wanted - session.wantedAhead + slots - (held ?? 0);
       for (const { finishing, waitsForParts } of worker.executions) if (!finishing && !waitsForParts) workThreads++;
-      worker.info = { workThreads, host, pid, version, release, address };
-      const tasks = await stream.poll(request.max_tasks, request.wait, left);
-      stream.session.heardAt = this.#deps.clock.monotonic();
-      return tasks.map(withFixedPeriod);
+      worker.info = { workThreads: Math.max(workThreads, 1), host, pid, version, release, address };
+      const room = held === undefined ? 0 : worker.pace.room(this.#deps.clock.monotonic()) - held - session.wantedAhead;
+      const ahead = Math.max(0, Math.min(room, maxPolledTasks - slots));
+      const tasks = await stream.poll({ slots, ahead }, request.wait, left);
+      session.heardAt = this.#deps.clock.monotonic();
+      return { tasks: tasks.map(withFixedPeriod), ...(held !== undefined && { recall: stream.takeRecall() }) };
     } finally {
       this.#polls.remove(request.node_group);
     }

@@ -1,3 +1,4 @@
+import { heldBy } from '../../../core/dispatch/ahead/choose-ahead.ts';
 import type { WaitCause } from '../../../../../shared/grpc/generated/lts/v1/WaitCause.ts';
 import type { Clock } from '../../../../../shared/time/clock.ts';
 import { builtInTypes } from '../../../../../shared/job/built-in-jobs.ts';
@@ -153,7 +154,7 @@ function unknownMembers(type: string, paths: readonly string[]): WaitCause {
 }
 
 function whyNoSlot(online: readonly Worker[]): string {
-  const running = online.reduce((sum, worker) => sum + worker.executions.size, 0);
+  const running = online.reduce((sum, worker) => sum + worker.executions.size, 0) - heldBy(online);
   const who = online.length === 1 ? 'connected worker' : `${online.length} connected workers`;
   if (running > 0) return `all slots of the ${who} are taken (${counted(running, 'task runs', 'tasks run')})`;
   if (online.some(({ polls }) => polls)) return 'no worker that runs its type has a poll open (TakeTasks)';

@@ -1,3 +1,4 @@
+import { heldBy } from '../../../core/dispatch/ahead/choose-ahead.ts';
 import { hostname } from 'node:os';
 import { capabilityTags } from '../../../../../shared/job/job-tree.ts';
 import { formatAmount } from '../../../../../shared/job/resources.ts';
@@ -64,7 +65,7 @@ export function toNode(worker: Worker, directory: WorkerDirectory, clock: Clock)
     address: worker.info.address,
     state: stateOf(worker),
     work_threads: worker.info.workThreads,
-    running: worker.executions.size + givenUp,
+    running: worker.executions.size - heldBy([worker]) + givenUp,
     stopping: givenUp + [...worker.executions].filter(({ stopping }) => stopping !== undefined).length,
     since: worker.since,
     version: worker.info.version,

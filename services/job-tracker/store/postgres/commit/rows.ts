@@ -32,6 +32,7 @@ export const admitRow = {
   waits_in_line: 'boolean',
   is_same_type_only: 'boolean',
   is_from_failstore: 'boolean',
+  is_ahead: 'boolean',
 } as const satisfies RowType;
 
 export const handRow = {
@@ -44,6 +45,7 @@ export const handRow = {
   assigned_at: 'bigint',
   wants_job: 'boolean',
   is_reassign: 'boolean',
+  is_ahead: 'boolean',
   policy: 'text',
 } as const satisfies RowType;
 
@@ -56,6 +58,7 @@ export const attemptEndRow = {
   end_cause: 'smallint',
   message: 'text',
   result: 'text',
+  lines: 'text',
   truncated: 'boolean',
   started_at: 'bigint',
   ended_at: 'bigint',
@@ -65,6 +68,7 @@ export const attemptEndRow = {
   lost_times: 'bigint',
   is_hand_over: 'boolean',
   outlives_schedule: 'boolean',
+  is_returned: 'boolean',
   policy: 'text',
   demand: 'text',
 } as const satisfies RowType;

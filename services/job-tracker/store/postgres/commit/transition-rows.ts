@@ -45,6 +45,7 @@ export function admitRow(t: Admit, ord: number, names: BatchNames, jobOffset: nu
     waits_in_line: t.waitsInLine === true,
     is_same_type_only: t.sameTypeOnly === true,
     is_from_failstore: t.fromFailStore === true,
+    is_ahead: t.start?.isAhead,
   };
 }
 
@@ -59,6 +60,7 @@ export function handRow(t: Start | Reassign, ord: number, names: BatchNames): Ro
     assigned_at: t.at,
     wants_job: t.kind === 'reassign' || t.wantJob,
     is_reassign: t.kind === 'reassign',
+    is_ahead: t.kind === 'start' ? t.isAhead : undefined,
     policy: t.kind === 'start' && t.policy ? policyText(t.policy) : undefined,
   };
 }
@@ -75,6 +77,7 @@ export function endRow(t: Finish, ord: number): Row<typeof types.attemptEndRow> 
     end_cause: endCauseCode(t.end.endCause) || undefined,
     message,
     result,
+    lines: t.end.lines,
     truncated: t.end.truncated || result !== undefined,
     started_at: t.end.startedAt,
     ended_at: t.at,
@@ -84,6 +87,7 @@ export function endRow(t: Finish, ord: number): Row<typeof types.attemptEndRow> 
     lost_times: next?.lostTimes,
     is_hand_over: next?.isHandOver === true || next?.outlivesSchedule === true,
     outlives_schedule: next?.outlivesSchedule === true,
+    is_returned: next?.isReturned === true,
     policy: next?.policy && policyText(next.policy),
     demand: next?.policy && demandColumn(next.policy),
   };

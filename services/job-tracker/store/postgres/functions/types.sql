@@ -28,7 +28,8 @@ CREATE TYPE own.admit AS (
   ignores boolean,
   waits_in_line boolean,
   is_same_type_only boolean,
-  is_from_failstore boolean
+  is_from_failstore boolean,
+  is_ahead boolean -- true or NULL
 );
 
 -- A start or a reassign.
@@ -42,6 +43,7 @@ CREATE TYPE own.hand AS (
   assigned_at bigint,
   wants_job boolean,
   is_reassign boolean,
+  is_ahead boolean, -- true or NULL
   policy text -- NULL keeps the stored one
 );
 
@@ -54,6 +56,7 @@ CREATE TYPE own.attempt_end AS (
   end_cause smallint,
   message text,
   result text,
+  lines text,
   truncated boolean,
   started_at bigint,
   ended_at bigint,
@@ -63,6 +66,7 @@ CREATE TYPE own.attempt_end AS (
   lost_times bigint,
   is_hand_over boolean,
   outlives_schedule boolean,
+  is_returned boolean,
   policy text, -- NULL keeps the old one, and its demand
   demand text
 );

@@ -96,3 +96,9 @@ ALTER TABLE lts.ended ADD COLUMN result text;
 
 -- The limits that operators have set for job types, as JSON.
 ALTER TABLE lts.node_group ADD COLUMN type_limits text;
+
+-- Whether the task of the current attempt was sent ahead, without a free slot.
+ALTER TABLE lts.live ADD COLUMN is_ahead boolean;
+
+-- The log of a short run, as JSON.
+ALTER TABLE lts.ended ADD COLUMN lines text;

@@ -73,7 +73,7 @@ const seekText = `SELECT l.priority, l.due_at AS "dueAt", l.seq FROM lts.node_gr
   WHERE g.name = $1 AND l.job_type = t.name AND l.group_id = g.group_id ORDER BY 1, 2, 3 LIMIT 1`;
 
 const executingText = `SELECT l.seq, l.id, g.name AS "nodeGroup", l.task_id AS "taskId", i.type, l.priority, l.due_at AS "dueAt", i.due_at AS "scheduledAt", l.attempts AS attempt, l.fence,
-    w.node_id AS "nodeId", w.incarnation, l.assigned_at AS "assignedAt", l.state = ${sqlCodes.CANCELLING} AS cancelling, l.retry_times AS "retryTimes", l.lost_times AS "lostTimes", i.policy
+    w.node_id AS "nodeId", w.incarnation, l.assigned_at AS "assignedAt", l.is_ahead IS TRUE AS "isAhead", l.state = ${sqlCodes.CANCELLING} AS cancelling, l.retry_times AS "retryTimes", l.lost_times AS "lostTimes", i.policy
   FROM unnest($1::int[]) p (part), LATERAL (SELECT * FROM lts.live WHERE part = p.part AND state >= ${sqlCodes.EXECUTING} AND seq > $2 ORDER BY part, seq LIMIT $3) l
     JOIN lts.node_group g USING (group_id) LEFT JOIN lts.worker w USING (worker_id), ${instanceOf}
   ORDER BY l.seq`;

@@ -72,6 +72,11 @@ export class QueueReads {
     return { rows: lines, nextAfter: full ? found.at(-1)?.line : undefined };
   }
 
+  async readEndLines(id: string): Promise<string | undefined> {
+    const { rows } = await this.#read<{ lines: string | null }>('SELECT lines FROM lts.ended WHERE id = $1', [id]);
+    return rows[0]?.lines ?? undefined;
+  }
+
   async lastLogLine(id: string, attempt: number, skipped: number, lastLine = 2 ** 31 - 1): Promise<number> {
     const text =
       'SELECT line FROM lts.log WHERE id = $1 AND line <= $4::bigint AND ($2 = 0 OR attempt = $2) ORDER BY line DESC LIMIT 1 OFFSET $3';

@@ -13,7 +13,7 @@ const eraseSql = `WITH feedback AS (DELETE FROM lts.feedback WHERE id = ANY ($1:
   chunk AS (DELETE FROM lts.chunk WHERE id = ANY ($1)), message AS (DELETE FROM lts.message WHERE id = ANY ($1)),
   n AS (SELECT * FROM json_to_recordset($2) r (id uuid, job text, policy text, checkpoint text)),
   attempt AS (UPDATE lts.attempt SET message = '', late_message = NULL WHERE id = ANY ($1)),
-  ended AS (UPDATE lts.ended e SET message = '', result = NULL, late_message = NULL, signals = NULL, unseen = NULL, checkpoint = n.checkpoint
+  ended AS (UPDATE lts.ended e SET message = '', result = NULL, lines = NULL, late_message = NULL, signals = NULL, unseen = NULL, checkpoint = n.checkpoint
     FROM n WHERE e.id = ANY ($1) AND e.id = n.id)
   UPDATE lts.instance i SET job = decode(n.job, 'base64'), policy = n.policy, is_erased = true FROM n WHERE i.id = ANY ($1) AND i.id = n.id`;
 

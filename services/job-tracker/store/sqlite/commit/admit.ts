@@ -163,7 +163,13 @@ function place(w: WriterState, t: Admit, seq: number, facts: Facts): Placement {
   if (t.start === undefined || t.dueAt > t.createdAt) return enqueue(w, seq, facts, t.createdAt, noCounts);
   if (facts.limitKey !== undefined && !new KeyStarts(w).allows(t, facts))
     return enqueue(w, seq, facts, t.createdAt, noCounts);
-  w.sql.addExecuting.run(seq, t.start.fence, w.names.worker(t.start.worker, t.createdAt), t.createdAt);
+  w.sql.addExecuting.run(
+    seq,
+    t.start.fence,
+    w.names.worker(t.start.worker, t.createdAt),
+    t.createdAt,
+    t.start.isAhead ? 1 : 0,
+  );
   startNewInKey(w, facts);
   return 'started';
 }

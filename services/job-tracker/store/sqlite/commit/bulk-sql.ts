@@ -1,6 +1,7 @@
 import type { Database, Statement } from 'better-sqlite3';
 import { endCauseCode } from '../../common/codes.ts';
 import { RowsStatement } from './rows-statement.ts';
+import { assignedAtEnd } from './writer-sql.ts';
 
 type RowsName =
   | 'addInstances'
@@ -23,7 +24,8 @@ export type BulkSql = Record<RowsName, RowsStatement> &
  */
 export function prepareBulkSql(db: Database): BulkSql {
   const many = (row: string, text: (rows: string) => string): RowsStatement => new RowsStatement(db, row, text);
-  const executing = 'executing (seq, attempt, fence, worker_id, assigned_at, cancelling, retry_times, lost_times)';
+  const executing =
+    'executing (seq, attempt, fence, worker_id, assigned_at, cancelling, retry_times, lost_times, is_ahead)';
   return {
     begin: db.prepare('SAVEPOINT bulk'),
     undo: db.prepare('ROLLBACK TO bulk'),
@@ -36,7 +38,7 @@ export function prepareBulkSql(db: Database): BulkSql {
     addTasks: db.prepare(
       'INSERT OR IGNORE INTO task (group_id, task_id, seq, due_at) SELECT group_id, task_id, seq, due_at FROM instance WHERE seq > ?',
     ),
-    addExecuting: many('(?, 1, ?, ?, ?, 0, 0, 0)', (rows) => `INSERT OR IGNORE INTO ${executing} VALUES ${rows}`),
+    addExecuting: many('(?, 1, ?, ?, ?, 0, 0, 0, ?)', (rows) => `INSERT OR IGNORE INTO ${executing} VALUES ${rows}`),
     addReady: many(
       '(?, ?, ?, ?, 0, 0, 0, ?, ?)',
       (rows) =>
@@ -48,9 +50,9 @@ export function prepareBulkSql(db: Database): BulkSql {
         `INSERT OR IGNORE INTO waiting (part, due_at, seq, group_id, attempts, retry_times, lost_times) VALUES ${rows}`,
     ),
     execute: many(
-      '(?, ?, ?, ?, ?, ?, ?, ?)',
-      (rows) => `WITH v (group_id, priority, due_at, seq, attempt, fence, worker_id, at) AS (VALUES ${rows})
-        INSERT OR IGNORE INTO ${executing} SELECT seq, attempt, fence, worker_id, at, 0, retry_times, lost_times
+      '(?, ?, ?, ?, ?, ?, ?, ?, ?)',
+      (rows) => `WITH v (group_id, priority, due_at, seq, attempt, fence, worker_id, at, is_ahead) AS (VALUES ${rows})
+        INSERT OR IGNORE INTO ${executing} SELECT seq, attempt, fence, worker_id, at, 0, retry_times, lost_times, is_ahead
         FROM v CROSS JOIN ready USING (group_id, priority, due_at, seq) WHERE attempts = attempt - 1`,
     ),
     removeReady: many(
@@ -58,10 +60,10 @@ export function prepareBulkSql(db: Database): BulkSql {
       (rows) => `DELETE FROM ready WHERE (group_id, priority, due_at, seq) IN (SELECT * FROM (VALUES ${rows}))`,
     ),
     endRuns: many(
-      '(?, ?, ?, ?, ?, ?, ?, ?)',
-      (rows) => `WITH v (seq, attempt, state, at, message, owed, started_at, outcome) AS (VALUES ${rows})
-        INSERT OR IGNORE INTO ended (seq, state, ended_at, attempts, retry_times, lost_times, message, owed, fence, worker_id, assigned_at, started_at, outcome, truncated, end_cause)
-        SELECT seq, state, at, attempt, retry_times, lost_times, message, owed, fence, worker_id, assigned_at, started_at, outcome, 0, ${endCauseCode(undefined)}
+      '(?, ?, ?, ?, ?, ?, ?, ?, ?)',
+      (rows) => `WITH v (seq, attempt, state, at, message, owed, started_at, outcome, lines) AS (VALUES ${rows})
+        INSERT OR IGNORE INTO ended (seq, state, ended_at, attempts, retry_times, lost_times, message, owed, fence, worker_id, assigned_at, started_at, outcome, truncated, end_cause, lines)
+        SELECT seq, state, at, attempt, retry_times, lost_times, message, owed, fence, worker_id, ${assignedAtEnd('started_at')}, started_at, outcome, 0, ${endCauseCode(undefined)}, lines
         FROM v CROSS JOIN executing USING (seq, attempt)`,
     ),
     removeExecuting: many('?', (rows) => `DELETE FROM executing WHERE seq IN (${rows})`),

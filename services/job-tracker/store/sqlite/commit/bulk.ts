@@ -75,7 +75,8 @@ function admitAll(w: WriterState, admits: readonly Admit[]): Outcome[] | undefin
     instances.push(seq, t.id, groupId, taskId, t.type, priority, dueAt, t.createdAt, clientId || null, policy, t.job);
     const queue = queueOf(facts, t.createdAt);
     const start = queue !== 'waiting' && keyStarts.allows(t, facts) ? t.start : undefined;
-    if (start !== undefined) executing.push(seq, start.fence, w.names.worker(start.worker, t.createdAt), t.createdAt);
+    if (start !== undefined)
+      executing.push(seq, start.fence, w.names.worker(start.worker, t.createdAt), t.createdAt, start.isAhead ? 1 : 0);
     else if (queue === 'ready') ready.push(groupId, priority, dueAt, seq, t.type, demandColumn(t.policy) ?? null);
     else waiting.push(t.partition, dueIn(queue, facts), seq, groupId);
     outcomes.push({ kind: 'admit', result: 'accepted', seq, placement: start === undefined ? queue : 'started' });
@@ -104,7 +105,17 @@ function startAll(w: WriterState, starts: readonly Start[]): Outcome[] | undefin
     const facts = factsOf(w, t.seq, t.partition);
     if (facts === undefined) return undefined;
     const { groupId, priority, dueAt } = facts;
-    attempts.push(groupId, priority, dueAt, t.seq, t.attempt, t.fence, w.names.worker(t.worker, t.at), t.at);
+    attempts.push(
+      groupId,
+      priority,
+      dueAt,
+      t.seq,
+      t.attempt,
+      t.fence,
+      w.names.worker(t.worker, t.at),
+      t.at,
+      t.isAhead ? 1 : 0,
+    );
     keys.push(groupId, priority, dueAt, t.seq);
     if (facts.limitKey !== undefined) keyed.push([facts, t]);
   }
@@ -128,7 +139,17 @@ function endAll(w: WriterState, ends: readonly Finish[]): Outcome[] | undefined 
     const facts = factsOf(w, seq, partition);
     if (facts === undefined || !('state' in next)) return undefined;
     const owed = facts.clientId === 0 ? null : ++lastOwed;
-    ended.push(seq, attempt, stateCodes[next.state], at, end.message, owed, end.startedAt, outcomeCodes[end.outcome]);
+    ended.push(
+      seq,
+      attempt,
+      stateCodes[next.state],
+      at,
+      end.message,
+      owed,
+      end.startedAt,
+      outcomeCodes[end.outcome],
+      end.lines ?? null,
+    );
     tasks.push(facts.groupId, facts.taskId);
     known.push(facts);
   }

@@ -70,7 +70,7 @@ function makeRun(w: WriterState, t: Fire, run: FireRun, { live, priority, client
 
 function place(w: WriterState, t: Fire, { held, start }: FireRun, seq: number, facts: Facts): Made['placement'] {
   if (held || start === undefined) return enqueue(w, seq, facts, heldUntil - 1, noCounts);
-  w.sql.addExecuting.run(seq, start.fence, w.names.worker(start.worker, t.at), t.at);
+  w.sql.addExecuting.run(seq, start.fence, w.names.worker(start.worker, t.at), t.at, 0);
   return 'started';
 }
 

@@ -58,7 +58,10 @@ function startFrom(w: WriterState, t: Start, facts: Facts | undefined): boolean 
   if (facts === undefined) return false;
   const { groupId, priority, dueAt } = facts;
   const worker = w.names.worker(t.worker, t.at);
-  if (w.sql.execute.run(t.fence, worker, t.at, groupId, priority, dueAt, t.seq, t.attempt - 1).changes === 0)
+  if (
+    w.sql.execute.run(t.fence, worker, t.at, t.isAhead ? 1 : 0, groupId, priority, dueAt, t.seq, t.attempt - 1)
+      .changes === 0
+  )
     return false;
   w.sql.removeReady.run(groupId, priority, dueAt, t.seq);
   if (t.policy !== undefined) w.sql.setPolicy.run(policyText(t.policy), t.seq);
@@ -93,10 +96,12 @@ function end(w: WriterState, t: Finish, facts: Facts, state: keyof typeof stateC
     message,
     owed,
     startedAt,
+    startedAt,
     outcomeCodes[outcome],
     truncated || result !== null ? 1 : 0,
     endCauseCode(t.end.endCause),
     result,
+    t.end.lines ?? null,
     t.seq,
     t.attempt,
   );
@@ -142,6 +147,7 @@ function runAgain(w: WriterState, t: Finish, facts: Facts, next: NextAttempt): F
   const { outcome, message, startedAt, truncated } = t.end;
   const ended = w.sql.endAttempt.run(
     startedAt,
+    startedAt,
     t.at,
     outcomeCodes[outcome],
     message,
@@ -157,6 +163,7 @@ function runAgain(w: WriterState, t: Finish, facts: Facts, next: NextAttempt): F
       ...(w.schedules.isLastAttempt.get(t.seq, t.attempt) === 1 ? { scheduleStopped: true } : {}),
     };
   w.sql.removeExecuting.run(t.seq);
+  if (next.isReturned) w.sql.removeAttempt.run(t.seq, t.attempt);
   if (next.policy !== undefined) w.sql.setPolicy.run(policyText(next.policy) || null, t.seq);
   const task = w.sql.task.get(facts.groupId, facts.taskId);
   if (task?.seq !== t.seq) throw new Error(`instance ${t.seq} executes but is not current of its task`);
@@ -166,7 +173,8 @@ function runAgain(w: WriterState, t: Finish, facts: Facts, next: NextAttempt): F
   w.sql.setCurrent.run(t.seq, dueAt, task.nextSeq, facts.groupId, facts.taskId);
   const moved: Facts = { ...facts, dueAt };
   w.facts.set(t.seq, moved);
-  const counts = { attempts: t.attempt, retryTimes: next.retryTimes, lostTimes: next.lostTimes };
+  const attempts = next.isReturned ? t.attempt - 1 : t.attempt;
+  const counts = { attempts, retryTimes: next.retryTimes, lostTimes: next.lostTimes };
   if (!next.isHandOver) {
     const freed = enqueueFreed(w, t.seq, moved, t.at, counts);
     if (dueAt > t.at && beginsBackoff(t.end)) w.sql.markBackoff.run(t.partition, dueAt, t.seq);

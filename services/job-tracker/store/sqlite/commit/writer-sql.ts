@@ -96,12 +96,12 @@ export function prepareWriterSql(db: Database): WriterSql {
       .pluck(),
 
     addExecuting: run(
-      `INSERT INTO executing (seq, attempt, fence, worker_id, assigned_at, cancelling, retry_times, lost_times)
-       VALUES (?, 1, ?, ?, ?, 0, 0, 0)`,
+      `INSERT INTO executing (seq, attempt, fence, worker_id, assigned_at, cancelling, retry_times, lost_times, is_ahead)
+       VALUES (?, 1, ?, ?, ?, 0, 0, 0, ?)`,
     ),
     execute: run(
-      `INSERT INTO executing (seq, attempt, fence, worker_id, assigned_at, cancelling, retry_times, lost_times)
-       SELECT seq, attempts + 1, ?, ?, ?, 0, retry_times, lost_times FROM ready WHERE ${readyKey} AND attempts = ?`,
+      `INSERT INTO executing (seq, attempt, fence, worker_id, assigned_at, cancelling, retry_times, lost_times, is_ahead)
+       SELECT seq, attempts + 1, ?, ?, ?, 0, retry_times, lost_times, ? FROM ready WHERE ${readyKey} AND attempts = ?`,
     ),
     executing: db.prepare<[number], { attempt: number }>('SELECT attempt FROM executing WHERE seq = ?'),
     reassign: run('UPDATE executing SET worker_id = ?, assigned_at = ? WHERE seq = ? AND attempt = ?'),
@@ -110,11 +110,12 @@ export function prepareWriterSql(db: Database): WriterSql {
 
     endAttempt: run(
       `INSERT INTO attempt (seq, attempt, fence, worker_id, assigned_at, started_at, ended_at, outcome, message, truncated, end_cause)
-       SELECT seq, attempt, fence, worker_id, assigned_at, ?, ?, ?, ?, ?, ? FROM executing WHERE seq = ? AND attempt = ? AND cancelling = 0`,
+       SELECT seq, attempt, fence, worker_id, ${assignedAtEnd('?')}, ?, ?, ?, ?, ?, ? FROM executing WHERE seq = ? AND attempt = ? AND cancelling = 0`,
     ),
+    removeAttempt: run('DELETE FROM attempt WHERE seq = ? AND attempt = ?'),
     endRun: run(
-      `INSERT INTO ended (seq, state, ended_at, attempts, retry_times, lost_times, message, owed, fence, worker_id, assigned_at, started_at, outcome, truncated, end_cause, result)
-       SELECT seq, ?, ?, attempt, retry_times, lost_times + ?, ?, ?, fence, worker_id, assigned_at, ?, ?, ?, ?, ? FROM executing WHERE seq = ? AND attempt = ?`,
+      `INSERT INTO ended (seq, state, ended_at, attempts, retry_times, lost_times, message, owed, fence, worker_id, assigned_at, started_at, outcome, truncated, end_cause, result, lines)
+       SELECT seq, ?, ?, attempt, retry_times, lost_times + ?, ?, ?, fence, worker_id, ${assignedAtEnd('?')}, ?, ?, ?, ?, ?, ? FROM executing WHERE seq = ? AND attempt = ?`,
     ),
     endWaiting: run(
       'INSERT INTO ended (seq, state, ended_at, attempts, retry_times, lost_times, message, owed, end_cause) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)',
@@ -144,6 +145,11 @@ export function prepareWriterSql(db: Database): WriterSql {
       )
       .pluck(),
   };
+}
+
+/** The SQL for `assigned_at` of an ended attempt. One that was sent ahead counts from its start. */
+export function assignedAtEnd(startedAt: string): string {
+  return `iif(is_ahead, max(assigned_at, ${startedAt}), assigned_at)`;
 }
 
 /** The prepared statements of transitions. */
@@ -197,6 +203,7 @@ type RunName =
   | 'setCancelling'
   | 'removeExecuting'
   | 'endAttempt'
+  | 'removeAttempt'
   | 'endRun'
   | 'endWaiting'
   | 'outlive'

@@ -66,3 +66,9 @@ ALTER TABLE ended ADD COLUMN result TEXT;
 
 -- The limits that operators have set for job types, as JSON.
 ALTER TABLE node_group ADD COLUMN type_limits TEXT;
+
+-- Whether the task was sent ahead, without a free slot.
+ALTER TABLE executing ADD COLUMN is_ahead INTEGER NOT NULL DEFAULT 0;
+
+-- The log of a short run, as JSON.
+ALTER TABLE ended ADD COLUMN lines TEXT;

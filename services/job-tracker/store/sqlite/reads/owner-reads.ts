@@ -36,11 +36,12 @@ interface ReadyData {
   job: Buffer | null;
 }
 
-interface ExecutingData extends Omit<ExecutingRow, 'id' | 'policy' | 'worker' | 'cancelling'> {
+interface ExecutingData extends Omit<ExecutingRow, 'id' | 'policy' | 'worker' | 'isAhead' | 'cancelling'> {
   id: Buffer;
   policy: string | null;
   nodeId: string | null;
   incarnation: string | null;
+  isAhead: number;
   cancelling: number;
 }
 
@@ -90,7 +91,7 @@ export class OwnerReads {
     );
     this.#executing = db.prepare(
       `SELECT x.seq, i.id, g.name AS nodeGroup, i.task_id AS taskId, i.type, i.priority, coalesce(t.due_at, i.due_at) AS dueAt, i.due_at AS scheduledAt, x.attempt, x.fence,
-         k.node_id AS nodeId, k.incarnation, x.assigned_at AS assignedAt, x.cancelling, x.retry_times AS retryTimes, x.lost_times AS lostTimes, i.policy
+         k.node_id AS nodeId, k.incarnation, x.assigned_at AS assignedAt, x.is_ahead AS isAhead, x.cancelling, x.retry_times AS retryTimes, x.lost_times AS lostTimes, i.policy
        FROM executing x CROSS JOIN instance i ON i.seq = x.seq JOIN node_group g ON g.group_id = i.group_id
        LEFT JOIN task t ON t.group_id = i.group_id AND t.task_id = i.task_id LEFT JOIN worker k ON k.worker_id = x.worker_id
        WHERE x.seq > ? AND g.part = ? ORDER BY x.seq LIMIT ?`,
@@ -207,12 +208,13 @@ export class OwnerReads {
 }
 
 function executingRow(row: ExecutingData): ExecutingRow {
-  const { id, policy, nodeId, incarnation, cancelling, ...rest } = row;
+  const { id, policy, nodeId, incarnation, isAhead, cancelling, ...rest } = row;
   return {
     ...rest,
     id: idFromBytes(id),
     taskId: taskIdOf(row.taskId),
     worker: { nodeId: nodeId ?? '', incarnation: incarnation ?? '' },
+    isAhead: isAhead === 1,
     cancelling: cancelling === 1,
     policy: policyOf(policy),
   };

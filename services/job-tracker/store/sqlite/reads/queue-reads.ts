@@ -18,6 +18,7 @@ type Key = [number, number, number];
 export class QueueReads {
   readonly #logs: Statement<[string, number, number, { attempt: number }, number], LogData>;
   readonly #lastLog: Statement<[object], number>;
+  readonly #endLines: Statement<[string], string | null>;
   readonly #before: Statement<[string, number, number, number, number], number>;
   readonly #oldest: Statement<[{ group: number; max: number }], ReadyKey>;
   readonly #group: Statement<[string], number>;
@@ -38,6 +39,9 @@ export class QueueReads {
         `SELECT l.line FROM instance i CROSS JOIN log l ON l.seq = i.seq
          WHERE i.id = unhex(@id, '-') AND l.line <= @lastLine AND (@attempt = 0 OR l.attempt = @attempt) ORDER BY l.line DESC LIMIT 1 OFFSET @skipped`,
       )
+      .pluck();
+    this.#endLines = db
+      .prepare<[string], string | null>("SELECT lines FROM instance JOIN ended USING (seq) WHERE id = unhex(?, '-')")
       .pluck();
     this.#before = db
       .prepare<[string, number, number, number, number], number>(
@@ -93,6 +97,10 @@ export class QueueReads {
 
   lastLogLine(id: string, attempt: number, skipped: number, lastLine = Number.MAX_SAFE_INTEGER): number {
     return this.#lastLog.get({ id, attempt, skipped, lastLine }) ?? 0;
+  }
+
+  readEndLines(id: string): string | undefined {
+    return this.#endLines.get(id) ?? undefined;
   }
 
   countBefore(nodeGroup: string, key: ReadyKey, max: number): number {

@@ -18,7 +18,7 @@ const eraseSqls = [
   `DELETE FROM feedback WHERE (client_id, dead, owed) IN (${owedOf} WHERE e.seq = @seq)`,
   ...['chunk', 'message', 'log'].map((table) => `DELETE FROM ${table} WHERE seq = @seq`),
   `UPDATE attempt SET message = '', late_message = NULL WHERE seq = @seq`,
-  `UPDATE ended SET message = '', result = NULL, late_message = NULL, signals = NULL, unseen = NULL, checkpoint = @checkpoint WHERE seq = @seq`,
+  `UPDATE ended SET message = '', result = NULL, lines = NULL, late_message = NULL, signals = NULL, unseen = NULL, checkpoint = @checkpoint WHERE seq = @seq`,
   'UPDATE instance SET job = @job, policy = @policy WHERE seq = @seq',
 ];
 

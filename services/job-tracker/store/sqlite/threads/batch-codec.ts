@@ -3,7 +3,7 @@ import { endCauseOf } from '../../../../../shared/job/ends/end-cause.ts';
 import type { WorkerIdentity } from '../../queue-rows.ts';
 import type { CommitBatch, HeldEpoch } from '../../queue-store.ts';
 import type { Bounded } from '../../schedule-store.ts';
-import type { NextAttempt, Transition } from '../../transitions.ts';
+import type { Admit, NextAttempt, Transition } from '../../transitions.ts';
 import {
   endCauseCode,
   finalStateOf,
@@ -11,6 +11,7 @@ import {
   outcomeCodes,
   outcomeOf,
   outlivesScheduleCode,
+  returnedCode,
   stateCodes,
 } from '../../common/codes.ts';
 import { JobPacker } from './packed-jobs.ts';
@@ -97,7 +98,8 @@ export class BatchPacker {
             (t.fromFailStore ? 8 : 0) |
             (t.ignoreOnExist ? 16 : 0) |
             (t.sameTypeOnly ? 32 : 0) |
-            (t.waitsInLine ? 64 : 0),
+            (t.waitsInLine ? 64 : 0) |
+            (t.start?.isAhead ? 128 : 0),
         );
         this.job(t.job);
         this.start(t.start);
@@ -112,12 +114,13 @@ export class BatchPacker {
           ...this.#worker(t.worker),
           t.at,
           t.wantJob ? 1 : 0,
+          t.isAhead ? 1 : 0,
           t.policy ? 1 : 0,
         );
         if (t.policy) this.#strings.push(policyText(t.policy));
         break;
       case 'finish':
-        this.#strings.push(t.end.message);
+        this.#strings.push(t.end.message, t.end.lines ?? '');
         this.numbers.push(
           t.seq,
           t.attempt,
@@ -285,6 +288,7 @@ export class BatchReader {
           worker: this.#worker(),
           at: this.number(),
           wantJob: this.number() === 1,
+          isAhead: this.number() === 1 || undefined,
           ...(this.number() === 1 && { policy: policyOf(this.text()) }),
         };
       case 'finish':
@@ -334,9 +338,9 @@ export class BatchReader {
     return length < 0 ? undefined : this.#jobs.subarray(this.#job, (this.#job += length));
   }
 
-  start(): { worker: WorkerIdentity; fence: number } | undefined {
+  start(isAhead?: true): Admit['start'] {
     const fence = this.number();
-    return fence === -1 ? undefined : { fence, worker: this.#worker() };
+    return fence === -1 ? undefined : { fence, worker: this.#worker(), isAhead };
   }
 
   request(): RequestKey | undefined {
@@ -373,7 +377,7 @@ export class BatchReader {
       sameTypeOnly: (flags & 32) !== 0 || undefined,
       waitsInLine: (flags & 64) !== 0 || undefined,
       policy: policyOf(policy),
-      start: this.start(),
+      start: this.start((flags & 128) !== 0 || undefined),
       runState: this.state(),
       request: this.request(),
     };
@@ -415,6 +419,7 @@ export class BatchReader {
       end: {
         outcome: outcomeOf(outcome) ?? 'EXCEPTION',
         message: this.text(),
+        lines: this.text() || undefined,
         endCause: endCauseOf({ end_cause: cause }),
         truncated: truncated === 1,
         startedAt,
@@ -425,7 +430,7 @@ export class BatchReader {
               dueAt: this.number(),
               retryTimes: this.number(),
               lostTimes: this.number(),
-              ...(state < 0 && { isHandOver: true }),
+              ...(state === returnedCode ? { isReturned: true } : state < 0 && { isHandOver: true }),
               ...(state === outlivesScheduleCode && { outlivesSchedule: true }),
               ...this.#nextPolicy(),
             }

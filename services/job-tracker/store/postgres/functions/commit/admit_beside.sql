@@ -83,10 +83,10 @@ BEGIN
       'existingId', v_old.id, 'existingSeq', v_old.seq, 'existingPlacement', own.placement(v_old.state, v_old.due_at)));
   END IF;
 
-  INSERT INTO lts.live (seq, due_at, id, part, group_id, priority, client_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, task_id, job_type, limit_key, demand, start_within, due_by)
+  INSERT INTO lts.live (seq, due_at, id, part, group_id, priority, client_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, is_ahead, task_id, job_type, limit_key, demand, start_within, due_by)
   VALUES (p_seq, v_due_at, a.id, a.part, v_group, a.priority, v_client, v_state, CASE WHEN v_state = ${EXECUTING} THEN 1 ELSE 0 END, 0, 0,
     CASE WHEN v_state = ${EXECUTING} THEN p_worker_ids[a.worker_index] END, CASE WHEN v_state = ${EXECUTING} THEN a.fence END, CASE WHEN v_state = ${EXECUTING} THEN a.created_at END,
-    a.task_id, a.type, a.limit_key, a.demand, a.start_within, v_due_by);
+    CASE WHEN v_state = ${EXECUTING} THEN a.is_ahead END, a.task_id, a.type, a.limit_key, a.demand, a.start_within, v_due_by);
   IF v_due_at = own.held_by_key() THEN
     PERFORM own.note_keys(ARRAY[own.key_note(a.part, v_group, a.limit_key)]);
   END IF;

@@ -13,8 +13,8 @@ BEGIN
       INSERT INTO lts.instance (seq, created_at, due_at, id, group_id, priority, client_id, answer, task_id, type, policy, job)
       SELECT seq, created_at, due_at, id, group_id, priority, client_id, ${ANSWER_ACCEPTED}, task_id, type, policy, job
       FROM own.arrivals(p_admits, p_jobs, p_seqs, p_group_ids, p_client_ids, p_worker_ids, p_refused);
-      INSERT INTO lts.live (seq, due_at, id, part, group_id, priority, client_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, task_id, job_type, limit_key, demand, start_within)
-      SELECT seq, live_due_at, id, part, group_id, priority, client_id, state, attempts, 0, 0, worker_id, fence, assigned_at, task_id, type, limit_key, demand, start_within
+      INSERT INTO lts.live (seq, due_at, id, part, group_id, priority, client_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, is_ahead, task_id, job_type, limit_key, demand, start_within)
+      SELECT seq, live_due_at, id, part, group_id, priority, client_id, state, attempts, 0, 0, worker_id, fence, assigned_at, is_ahead, task_id, type, limit_key, demand, start_within
       FROM own.arrivals(p_admits, p_jobs, p_seqs, p_group_ids, p_client_ids, p_worker_ids, p_refused);
       RETURN p_seqs;
     EXCEPTION WHEN unique_violation THEN
@@ -30,8 +30,8 @@ BEGIN
   )
   SELECT array_agg(seq) INTO v_new FROM inserted;
   WITH inserted AS (
-    INSERT INTO lts.live (seq, due_at, id, part, group_id, priority, client_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, task_id, job_type, limit_key, demand, start_within)
-    SELECT seq, live_due_at, id, part, group_id, priority, client_id, state, attempts, 0, 0, worker_id, fence, assigned_at, task_id, type, limit_key, demand, start_within
+    INSERT INTO lts.live (seq, due_at, id, part, group_id, priority, client_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, is_ahead, task_id, job_type, limit_key, demand, start_within)
+    SELECT seq, live_due_at, id, part, group_id, priority, client_id, state, attempts, 0, 0, worker_id, fence, assigned_at, is_ahead, task_id, type, limit_key, demand, start_within
     FROM own.arrivals(p_admits, p_jobs, p_seqs, p_group_ids, p_client_ids, p_worker_ids, p_refused) a
     WHERE (cardinality(v_new) = cardinality(p_seqs) OR a.seq = ANY (v_new))
       AND (NOT v_meets_schedule OR (

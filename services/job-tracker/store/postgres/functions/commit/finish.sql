@@ -10,19 +10,20 @@ DECLARE
   v_any_blocked CONSTANT boolean := EXISTS (SELECT 1 FROM lts.live WHERE state = ${BLOCKED});
 BEGIN
   WITH gone AS (
-    SELECT e.ord, e.outcome, e.end_cause, e.message, e.result, e.truncated, e.started_at, e.ended_at, e.final_state, l.*,
+    SELECT e.ord, e.outcome, e.end_cause, e.message, e.result, e.lines, e.truncated, e.started_at, e.ended_at, e.final_state, l.*,
       CASE WHEN l.client_id IS NOT NULL THEN own.owed_number(e.ord) END AS owed
     FROM unnest(p_ends) e, LATERAL (
-      SELECT ctid AS at, seq, id, part, group_id, state, attempts, retry_times, lost_times, worker_id, fence, assigned_at, client_id, task_id, limit_key, unseen, signals, checkpoint
+      SELECT ctid AS at, seq, id, part, group_id, state, attempts, retry_times, lost_times, worker_id, fence, client_id, task_id, limit_key, unseen, signals, checkpoint,
+        CASE WHEN is_ahead THEN greatest(assigned_at, e.started_at) ELSE assigned_at END AS assigned_at
       FROM lts.live WHERE seq = e.seq OFFSET 0) l
     WHERE e.final_state IS NOT NULL AND l.state >= ${EXECUTING} AND l.attempts = e.attempt AND l.part = e.part
   ), deleted AS (
     -- A join would start a scan for each row, and each scan asks the system for the size of the file.
     DELETE FROM lts.live WHERE ctid = ANY (ARRAY(SELECT at FROM gone))
   ), kept AS (
-    INSERT INTO lts.ended (seq, ended_at, id, state, outcome, truncated, attempts, retry_times, lost_times, worker_id, fence, assigned_at, started_at, owed, message, result, end_cause, unseen, signals, checkpoint)
+    INSERT INTO lts.ended (seq, ended_at, id, state, outcome, truncated, attempts, retry_times, lost_times, worker_id, fence, assigned_at, started_at, owed, message, result, lines, end_cause, unseen, signals, checkpoint)
     SELECT seq, ended_at, id, final_state, outcome, truncated, attempts, retry_times,
-      lost_times + CASE WHEN outcome = ${OUTCOME_LOST} THEN 1 ELSE 0 END, worker_id, fence, assigned_at, started_at, owed, message, result, end_cause,
+      lost_times + CASE WHEN outcome = ${OUTCOME_LOST} THEN 1 ELSE 0 END, worker_id, fence, assigned_at, started_at, owed, message, result, lines, end_cause,
       unseen, signals, CASE WHEN final_state <> ${SUCCEEDED} OR starts_with(checkpoint, '{"lts.durable":') THEN checkpoint ELSE left(checkpoint, 0) END
     FROM gone
   ), held AS (

@@ -8,6 +8,7 @@ DECLARE
   v_dues bigint[];
   v_ready boolean[];
   v_stopped int[];
+  v_returned_seqs bigint[];
   v_notes text[];
   v_changed_ids uuid[];
   v_new_policies text[];
@@ -28,16 +29,22 @@ BEGIN
       in_backoff = nullif(e.outcome IN (${OUTCOME_EXCEPTION}, ${OUTCOME_LATER}) OR e.end_cause = ${CAUSE_STEP_BACKOFF}, false),
       state = CASE WHEN e.next_due_at <= e.ended_at THEN ${READY} ELSE ${WAITING} END
     FROM found e WHERE l.ctid = e.at AND NOT e.is_last
-    RETURNING e.ord, e.outcome, e.end_cause, e.message, e.truncated, e.started_at, e.ended_at, e.policy,
-      l.seq, l.id, l.due_at, l.state, l.attempts, l.worker_id, l.fence, l.assigned_at, l.part, l.group_id, l.limit_key
+    RETURNING e.ord, e.outcome, e.end_cause, e.message, e.truncated, e.started_at, e.ended_at, e.policy, e.is_returned,
+      l.seq, l.id, l.due_at, l.state, l.attempts, l.worker_id, l.fence, l.part, l.group_id, l.limit_key,
+      CASE WHEN l.is_ahead THEN greatest(l.assigned_at, e.started_at) ELSE l.assigned_at END AS assigned_at
   ), kept AS (
     INSERT INTO lts.attempt (id, attempt, outcome, truncated, worker_id, fence, assigned_at, started_at, ended_at, message, end_cause)
-    SELECT id, attempts, outcome, truncated, worker_id, fence, assigned_at, started_at, ended_at, message, end_cause FROM moved
+    SELECT id, attempts, outcome, truncated, worker_id, fence, assigned_at, started_at, ended_at, message, end_cause FROM moved WHERE NOT is_returned
   )
   SELECT array_agg(ord), array_agg(seq), array_agg(due_at), array_agg(state = ${READY}), (SELECT array_agg(ord) FROM found WHERE is_last),
     array_agg(own.key_note(part, group_id, limit_key)) FILTER (WHERE limit_key IS NOT NULL),
-    array_agg(id) FILTER (WHERE policy IS NOT NULL), array_agg(policy) FILTER (WHERE policy IS NOT NULL)
-  INTO v_ords, v_seqs, v_dues, v_ready, v_stopped, v_notes, v_changed_ids, v_new_policies FROM moved;
+    array_agg(id) FILTER (WHERE policy IS NOT NULL), array_agg(policy) FILTER (WHERE policy IS NOT NULL), array_agg(seq) FILTER (WHERE is_returned)
+  INTO v_ords, v_seqs, v_dues, v_ready, v_stopped, v_notes, v_changed_ids, v_new_policies, v_returned_seqs FROM moved;
+  IF v_returned_seqs IS NOT NULL THEN
+    UPDATE lts.live l SET attempts = l.attempts - 1,
+      (worker_id, fence, assigned_at) = (SELECT a.worker_id, a.fence, a.assigned_at FROM lts.attempt a WHERE a.id = l.id AND a.attempt = l.attempts - 1)
+    WHERE l.seq = ANY (v_returned_seqs);
+  END IF;
   IF v_notes IS NOT NULL THEN
     PERFORM own.note_keys(v_notes);
     RETURN QUERY SELECT * FROM own.hold_for_parts(v_ords, v_seqs);

@@ -20,6 +20,7 @@ BEGIN
     UPDATE lts.live l SET attempts = h.attempt, worker_id = p_worker_ids[h.worker_index], assigned_at = h.assigned_at, is_asleep = NULL, is_handed_over = NULL, in_backoff = NULL,
       state = CASE WHEN h.is_reassign THEN l.state ELSE ${EXECUTING} END,
       fence = CASE WHEN h.is_reassign THEN l.fence ELSE h.fence END,
+      is_ahead = CASE WHEN h.is_reassign THEN l.is_ahead ELSE h.is_ahead END,
       has_unseen = CASE WHEN h.is_reassign THEN l.has_unseen END,
       last_save = CASE WHEN h.is_reassign THEN l.last_save END
     FROM found h WHERE l.ctid = h.at
