@@ -210,6 +210,10 @@ function wirePipeline(ownership: Ownership, clock: StoreClock, { ports, wired }:
         refusals.shouldLog(error.message) &&
         log.warn('store.failed', { operation: 'commit', reason: error.reason, why: error.message }),
       onCommitted: () => wired().directory.flush(),
+      hasBacklog: (name) => {
+        const group = wired().groups.groups.get(name);
+        return group !== undefined && group.readyCount + group.heldByKey + group.held > 0;
+      },
     },
     clock,
     config.worthSending,

@@ -1,6 +1,7 @@
 import type { LtsError } from '../../../../shared/errors/lts-error.ts';
 import type { Clock } from '../../../../shared/time/clock.ts';
 import { Histogram } from '../../../../shared/metrics/histogram.ts';
+import { CommitPace } from './commit-pace.ts';
 import { type Bundle, FairQueue, type Queued } from './fair-queue.ts';
 import { withoutUnfairStarts } from './keyed-starts.ts';
 import { CommitFailed } from '../../store/commit-failed.ts';
@@ -54,6 +55,8 @@ export interface PipelineOwner {
   onRolledBack(error: LtsError): void;
   /** Called when all callers of a commit have their outcomes, so that the resulting frames can be sent. */
   onCommitted(): void;
+  /** Whether runs of the group wait for a slot or for their key. */
+  hasBacklog?(nodeGroup: string): boolean;
 }
 
 const maxRowsPerCommit = 1_000;
@@ -71,7 +74,8 @@ const troubleHoldsMs = 60_000;
  * Transitions that arrive during a commit form the next one, across partitions, under the epochs held when it is sent.
  * The next commit is sent before the callers of the last one get their outcomes, and earlier if much waits, so the
  * store never waits for this process. If more waits than one commit takes, the groups take turns: however much floods
- * one group, the delay of another depends only on the number of waiting groups.
+ * one group, the delay of another depends only on the number of waiting groups. Under a moderate load, `CommitPace`
+ * lets small commits grow.
  *
  * Transitions of one group keep their order with one exception: if commit A is refused for a stale epoch, those of its
  * transitions whose partitions are still owned are sent again. Commit B, already sent after A, is then stored before
@@ -85,9 +89,10 @@ export class CommitPipeline {
   fencedCommits = 0;
   readonly #store: QueueStore;
   readonly #owner: PipelineOwner;
-  readonly #clock: Pick<Clock, 'soon' | 'monotonic'>;
+  readonly #clock: Pick<Clock, 'soon' | 'monotonic' | 'after'>;
   readonly #minForSecondCommit: number;
   readonly #queue = new FairQueue<Pending>(maxRowsPerCommit, maxBytesPerCommit);
+  readonly #pace: CommitPace;
   /** The last failure, and when it came in monotonic milliseconds. */
   #trouble: { error: LtsError; at: number } | undefined;
   /** Commits that the store has not answered, in order. */
@@ -110,13 +115,14 @@ export class CommitPipeline {
   constructor(
     store: QueueStore,
     owner: PipelineOwner,
-    clock: Pick<Clock, 'soon' | 'monotonic'>,
+    clock: Pick<Clock, 'soon' | 'monotonic' | 'after'>,
     min = minForSecondCommit,
   ) {
     this.#store = store;
     this.#owner = owner;
     this.#clock = clock;
     this.#minForSecondCommit = min;
+    this.#pace = new CommitPace(clock, () => this.#schedule());
   }
 
   /** Number of transitions that wait for a commit. */
@@ -207,18 +213,21 @@ export class CommitPipeline {
   #push(pending: Pending): void {
     if (this.#listeners.size > 0) for (const listener of this.#listeners) listener(pending.transition);
     this.#queue.push(pending);
+    this.#pace.added(pending.transition, this.#owner.hasBacklog?.(pending.lane) === true);
     this.#schedule();
   }
 
   /** Resolves when nothing is queued and no commit runs. */
   idle(): Promise<void> {
     if (!this.#running && this.#queue.length === 0) return Promise.resolve();
+    this.#schedule();
     return new Promise((resolve) => this.#idle.push(resolve));
   }
 
   /** Resolves when all earlier transitions are settled, whatever comes after them. */
   barrier(): Promise<void> {
     if (!this.#running && this.#queue.length === 0) return Promise.resolve();
+    this.#schedule();
     return new Promise((resolve) => this.#barriers.push({ at: this.#addedCount, resolve }));
   }
 
@@ -261,7 +270,9 @@ export class CommitPipeline {
   }
 
   #sendNext(): void {
-    while (this.#isWorthSending) this.#send(this.#queue.take());
+    const isAwaited = this.#idle.length + this.#barriers.length > 0;
+    while (this.#isWorthSending && this.#pace.allows(isAwaited ? Infinity : this.#queue.length))
+      this.#send(this.#queue.take());
   }
 
   #passBarriers(): void {
