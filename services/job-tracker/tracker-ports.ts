@@ -31,6 +31,8 @@ export interface TrackerPorts {
     grace: number;
     worthSending?: number;
     minStartRate?: number | undefined;
+    /** A test scheduler sends no tasks ahead, because they would wait for the test to move the time. */
+    sendsAheadInPlayedTime?: boolean;
     fewRows?: TestSizes | undefined;
   };
   store: QueueStore;

@@ -61,6 +61,8 @@ export interface Application {
   messages?: PlannedMessage[];
   /** Whether its workers declare the limits of `type-limits.ts`. */
   hasTypeLimits?: boolean;
+  /** Whether each event meets a worker that holds tasks ahead: see `short-jobs.ts`. */
+  hasShortJobs?: boolean;
 }
 
 /** Makes the application of a seed. Even seeds have operators. */
@@ -90,6 +92,7 @@ export function applicationOf(seed: number): Application {
     events,
     // Limits change the timing, on which the actions of operators depend.
     hasTypeLimits: seed % 4 === 3,
+    hasShortJobs: seed % 4 === 1,
     messages: messagesOf(
       seed,
       events.some(({ kind }) => kind === 'retention'),

@@ -4,6 +4,7 @@ import { messageViolations } from './digests.ts';
 import { dependenciesOf, effectsOf } from './jobs.ts';
 import { keyViolations } from './key-limits.ts';
 import type { Entry } from './ledger.ts';
+import { shortViolations } from './short-jobs.ts';
 import { limitViolations } from './type-limits.ts';
 
 const subjectsOf = (entries: readonly Entry[], wanted: Entry['kind']): string[] =>
@@ -39,6 +40,7 @@ export function* violations(application: Application, entries: readonly Entry[])
   }
   yield* keyViolations(application, entries);
   yield* limitViolations(entries);
+  yield* shortViolations(entries);
   yield* messageViolations(application.messages ?? [], entries);
   for (const task of subjectsOf(entries, 'live')) yield `never ends: ${task}`;
   for (const task of subjectsOf(entries, 'noted'))

@@ -15,6 +15,15 @@ it.each(Array.from({ length: sized(8, 100) }, (_, i) => i + 1))(
   },
 );
 
+it.each(['kill', 'stop', 'abort', 'restart'] as const)('a worker holds short jobs ahead at a %s', async (kind) => {
+  const events = [{ kind, at: 0, job: '', worker: 0 }];
+  const application: Application = { jobs: [], events, actions: [], hasShortJobs: true };
+  const entries = await play(application, true);
+  expect([...violations(application, entries)]).toEqual([]);
+  // Only a task that waits on the worker is cancelled.
+  expect(entries.filter(({ detail }) => detail === 'cancelled')).toHaveLength(1);
+});
+
 it.each<Partial<Work>>([{}, { kind: 'items' }, { elsewhere: true }])(
   'a workflow that is cancelled between two workers keeps its key until its step %j has stopped',
   async (more) => {

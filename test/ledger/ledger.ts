@@ -9,6 +9,7 @@ import type { CountedBy } from './type-limits.ts';
  * | `ended`, `live` (at the very end) | a job, with its state as detail |
  * | `again` (from the beginning), `continued` (only what failed), `stopped`, `noted`, `seen` | a job |
  * | `failed`, `alarm` | the id of a run |
+ * | `short` | a short job, with what has happened to it as detail |
  */
 export interface Entry {
   kind:
@@ -25,7 +26,8 @@ export interface Entry {
     | 'noted'
     | 'seen'
     | 'failed'
-    | 'alarm';
+    | 'alarm'
+    | 'short';
   subject: string;
   detail: string;
   /** For `began`. */

@@ -4,10 +4,13 @@ import { Digests } from './digests.ts';
 import { runnersOf } from './jobs.ts';
 import { type Entry, Ledger } from './ledger.ts';
 import { People } from './people.ts';
+import { shortGroup, ShortJobs, shortSlots } from './short-jobs.ts';
 import { retentionMs } from '../harness/played/played-tracker.ts';
-import { minuteMs, type PlayedWorker, Stage } from '../harness/played/stage.ts';
+import { type Host, minuteMs, type PlayedWorker, Stage } from '../harness/played/stage.ts';
 
 const workerGroups = ['a', 'a', 'b'];
+/** Index of the worker of the short jobs. */
+const shortWorker = workerGroups.length;
 /** Minutes without an entry in the ledger after which live runs count as stuck. */
 const stuckMinutes = 45;
 /** An effect takes as long as the default, after which a cancelled runner is given up. */
@@ -30,10 +33,12 @@ class Play {
   readonly #ledger = new Ledger();
   readonly #people: People;
   readonly #digests: Digests;
+  readonly #shortJobs: ShortJobs;
   readonly #workers = new Map<number, PlayedWorker>();
 
   constructor(application: Application, isDisturbed: boolean, stage: Stage) {
     [this.#application, this.#isDisturbed, this.#stage] = [application, isDisturbed, stage];
+    this.#shortJobs = new ShortJobs(stage, this.#ledger);
     this.#people = new People(application, stage, this.#ledger);
     this.#digests = new Digests(application.messages ?? [], stage, this.#ledger);
   }
@@ -81,7 +86,8 @@ class Play {
 
   async #disturb({ kind, worker }: Planned<Disturbance>): Promise<void> {
     const stage = this.#stage;
-    const affected = [[0], [0, 1], [2], [0, 1, 2]][worker] ?? [];
+    const affected = [...([[0], [0, 1], [2], [0, 1, 2]][worker] ?? []), shortWorker];
+    if (this.#application.hasShortJobs) await this.#shortJobs.burst();
     const pause = (paused: boolean): Promise<unknown> =>
       worker === 0
         ? stage.client.limits.setKey({ node_group: 'a', limit_key: 'ordered', paused })
@@ -125,6 +131,13 @@ class Play {
             stopWaitMs,
           })),
         );
+    if (this.#application.hasShortJobs && !this.#workers.has(shortWorker)) {
+      const optionsOf = (host: Host) => ({
+        runners: { default: this.#shortJobs.runner(host) },
+        workThreads: shortSlots,
+      });
+      this.#workers.set(shortWorker, await this.#stage.startWorker(shortGroup, optionsOf));
+    }
     await this.#stage.settle();
   }
 

@@ -35,13 +35,52 @@ const simulated = (file: string, name: string): Mutant['proof'] => ({
 export const mutants: readonly Mutant[] = [
   {
     guard: 'a task that a blocked worker has returned does not begin',
-    file: 'dist/services/task-tracker/run/runner-pool.js',
-    from: 'claims.begin(run.facts.handle)',
-    to: 'claims.begin(run.facts.handle) || true',
+    file: 'dist/services/task-tracker/run/slot-queue.js',
+    from: 'claims.begin(task.facts.handle)',
+    to: 'claims.begin(task.facts.handle) || true',
     proof: {
       project: 'system',
       test: 'dist/test/features/workers/harmful-jobs.system.test.js',
       name: 'a blocked worker',
+    },
+  },
+  {
+    guard: 'a task that was sent ahead waits for a slot',
+    file: 'dist/services/task-tracker/run/slot-queue.js',
+    from: 'this.#busy.size < this.#slots',
+    to: 'true',
+    proof: simulated('tasks-ahead.system', 'keeps the slots busy'),
+  },
+  {
+    guard: 'an at-most-once job is not sent ahead',
+    file: `dist/${tracker}/core/dispatch/ahead/choose-ahead.js`,
+    from: 'return riskOf({ type, policy: filled }) === undefined',
+    to: 'return true',
+    proof: simulated('tasks-ahead.system', 'are at-most-once'),
+  },
+  {
+    guard: 'the loss of a task that was sent ahead is not counted',
+    file: `dist/${tracker}/core/complete/decide.js`,
+    from: ' && !run.isAhead',
+    to: '',
+    proof: simulated('tasks-ahead.system', 'uses none of max_lost'),
+  },
+  {
+    guard: 'a job is not sent ahead after a loss',
+    file: `dist/${tracker}/core/dispatch/ahead/choose-ahead.js`,
+    from: 'attempts === retryTimes',
+    to: 'true',
+    proof: simulated('tasks-ahead.system', 'is still found'),
+  },
+  {
+    guard: 'a repeated return leaves the next attempt with its number alone',
+    file: `dist/${tracker}/core/complete/polled-attempts.js`,
+    from: 'request.not_begun && (',
+    to: 'false && (',
+    proof: {
+      project: 'system',
+      test: 'dist/test/features/workers/tasks-ahead.system.test.js',
+      name: 'a repeated return',
     },
   },
   {

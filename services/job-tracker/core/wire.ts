@@ -284,7 +284,8 @@ function wireRunPath(deps: Foundation & Peers, wiring: Wiring): RunPath {
     passMessages: (run) => passMessages({ ...deps, follow }, run),
   });
   const lost: LostAttempts = new LostAttempts(groups, settlement, directory, leases, clock, log);
-  return { ...path, lost, results: new ResultIntake({ ...deps, settlement, lost, logs }) };
+  const sendsAhead = clock.test === undefined || ports.config.sendsAheadInPlayedTime === true;
+  return { ...path, lost, results: new ResultIntake({ ...deps, settlement, lost, logs, sendsAhead }) };
 }
 
 function wireWatches(deps: UpToRunPath): Watches {

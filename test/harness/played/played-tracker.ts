@@ -49,6 +49,7 @@ export async function startPlayedTracker(site: Site): Promise<PlayedTracker> {
     ...settingsFor(jobTrackerSettings, configOf({}, [], dataDir), own),
     partitions: 1,
     grace: foreverMs,
+    sendsAheadInPlayedTime: true,
   };
   const [store, registry, incarnation] = [
     await storeOf(site, config.cluster),

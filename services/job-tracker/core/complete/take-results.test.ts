@@ -61,6 +61,7 @@ async function answer({
     directory: workers,
     lost,
     logs: {} as LogIntake,
+    sendsAhead: true,
     clock: new VirtualClock(),
     log: silentLogger,
   });

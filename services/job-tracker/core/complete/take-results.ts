@@ -25,6 +25,8 @@ export interface ResultIntakeDeps {
   directory: WorkerDirectory;
   lost: LostAttempts;
   logs: LogIntake;
+  /** False if no task may be sent ahead. */
+  sendsAhead: boolean;
   clock: Clock;
   log: Logger;
 }
@@ -40,6 +42,7 @@ export class ResultIntake {
   readonly #workers: WorkerDirectory;
   readonly #lost: LostAttempts;
   readonly #logs: LogIntake;
+  readonly #sendsAhead: boolean;
   readonly #clock: Clock;
   readonly #log: Logger;
 
@@ -50,6 +53,7 @@ export class ResultIntake {
     this.#workers = deps.directory;
     this.#lost = deps.lost;
     this.#logs = deps.logs;
+    this.#sendsAhead = deps.sendsAhead;
     this.#clock = deps.clock;
     this.#log = deps.log;
   }
@@ -170,8 +174,7 @@ export class ResultIntake {
     const end = endOf(result);
     end.lines = linesForEnd(result.attempt, result.logs);
     if (neverBegan(result) && isAhead) worker.pace.returned();
-    // In played time, a task that waits for a slot would never go back.
-    if (end.startedAt === 0 || this.#clock.test !== undefined) return end;
+    if (end.startedAt === 0 || !this.#sendsAhead) return end;
     const ranMs = Math.max(0, result.ended_at - result.started_at);
     this.#workers.ofGroup(worker.group).runTimes.ran(type, ranMs);
     worker.pace.ended(this.#clock.monotonic());

@@ -35,15 +35,16 @@ export function workerAhead(group: GroupQueue, workers: GroupWorkers, run: Start
     workers.runTimes.isShort(type) &&
     // After a loss, only an attempt with a slot of its own shows whether this run is the cause.
     attempts === retryTimes &&
-    (policy.limitKey ?? policy.maxParallel ?? policy.startWithinMs ?? ruleFor(policy) ?? riskOf(run)) === undefined &&
+    (policy.limitKey ?? policy.maxParallel ?? policy.startWithinMs ?? ruleFor(policy)) === undefined &&
     !isLimited(group, type) &&
     group.ready.aside.size + group.ready.parked.size === 0;
-  if (!mayGoAhead) return undefined;
-  return workers.findAhead(
-    (worker) =>
-      worker.runs(type) &&
-      riskOf({ type, policy: withTypeRules(policy, worker.declared.get(type)?.rules) }) === undefined,
-  );
+  return mayGoAhead ? workers.findAhead((worker) => worker.runs(type) && survivesLoss(run, worker)) : undefined;
+}
+
+/** Whether the run could lose an attempt, under the rules that it would get from this worker. */
+function survivesLoss({ type, policy, attempts }: StartingRun, worker: Worker): boolean {
+  const filled = attempts ? policy : withTypeRules(policy, worker.declared.get(type)?.rules);
+  return riskOf({ type, policy: filled }) === undefined;
 }
 
 /** Counts the tasks that wait on these workers for a slot. Views show them as ready. */
