@@ -121,8 +121,8 @@ export const mutants: readonly Mutant[] = [
   {
     guard: 'only the current attempt ends an instance (SQLite)',
     file: `${sqlite}/writer-sql.js`,
-    from: 'assigned_at, ?, ?, ?, ?, ? FROM executing WHERE seq = ? AND attempt = ?`',
-    to: 'assigned_at, ?, ?, ?, ?, ? FROM executing WHERE seq = ? AND ? > 0`',
+    from: '?, ?, ?, ?, ?, ? FROM executing WHERE seq = ? AND attempt = ?`',
+    to: '?, ?, ?, ?, ?, ? FROM executing WHERE seq = ? AND ? > 0`',
     proof: onSqlite('ends only the current attempt'),
   },
   {

@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { toQueue } from '../../services/job-tracker/core/reads/instance-views.ts';
 import type { Job } from '../../shared/grpc/generated/lts/v1/Job.ts';
 import { AlertFixture, minute } from './alert-fixture.ts';
@@ -14,20 +14,18 @@ let beganAt: Map<string, number>;
 async function start(settings: Partial<Settings> = {}): Promise<void> {
   cluster = await AlertFixture.start({ partitions: 1, groups: 1, workThreads: 2, ...settings });
   cluster.plans.set('short', { durationMs: 5 });
-  const { history, scheduler } = cluster.world;
+  const { history, scheduler, db } = cluster.world;
   const began = history.began.bind(history);
   beganAt = new Map();
   history.began = (id, ...more) => {
     beganAt.set(id, scheduler.now);
     began(id, ...more);
   };
+  onTestFinished(() => {
+    history.check(db.tables, false);
+    expect(history.violations).toEqual([]);
+  });
 }
-
-afterEach(() => {
-  const { history, db } = cluster.world;
-  history.check(db.tables, false);
-  expect(history.violations).toEqual([]);
-});
 
 const short = (count: number, job: Job = {}): Job[] => Array.from({ length: count }, () => ({ type: 'short', ...job }));
 const rowOf = (id: string): Row => cluster.world.db.tables.byId.get(id) as Row;

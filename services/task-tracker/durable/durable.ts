@@ -91,6 +91,24 @@ function timeOf({ now }: RunnerContext, when: unknown, field: string): number {
   }
 }
 
+function partMembers(
+  context: RunnerContext,
+  attempt: DurableAttempt,
+  invalid: InvalidValues,
+  step: DurableContext['step'],
+): Pick<DurableContext, 'addParts' | 'runParts' | 'runPart'> {
+  const addParts: DurableContext['addParts'] = async (parts) => {
+    // A retry could not take over such parts, and would have to repeat all steps.
+    if ((context.job as DecodedJob).isPart)
+      throw new DoNotRetry('a durable run cannot add parts if it is a shard or a part without as_job');
+    return attempt.isInStep ? context.addParts(parts) : attempt.addParts(() => context.addParts(parts));
+  };
+  const runBatch = durableBatches(context as JobContext, attempt, step);
+  const runParts: DurableContext['runParts'] = (name, parts, options) =>
+    runBatch(name, parts, options).catch(invalid.reject);
+  return { addParts: (parts) => addParts(parts).catch(invalid.reject), runParts, runPart: partRunner(runParts) };
+}
+
 function contextOf(context: RunnerContext, attempt: DurableAttempt, defaults: StepPolicy): DurableContext {
   const invalid = new InvalidValues(attempt);
   const call = (name: string, orderOf: () => Order): Promise<unknown> => {
@@ -135,20 +153,7 @@ function contextOf(context: RunnerContext, attempt: DurableAttempt, defaults: St
   };
   // The step of a batch has a prefix before the batch's name, so it may be longer than a name.
   const ownStep = stepWith({}, (name, orderOf) => attempt.call(name, orderOf));
-  const addParts: DurableContext['addParts'] = async (parts) => {
-    // A retry could not take over such parts, and would have to repeat all steps.
-    if ((context.job as DecodedJob).isPart)
-      throw new DoNotRetry('a durable run cannot add parts if it is a shard or a part without as_job');
-    return attempt.isInStep ? context.addParts(parts) : attempt.addParts(() => context.addParts(parts));
-  };
-  const runBatch = durableBatches(context as JobContext, attempt, ownStep);
-  const runParts: DurableContext['runParts'] = (name, parts, options) =>
-    runBatch(name, parts, options).catch(invalid.reject);
-  Object.assign(own, {
-    addParts: (parts) => addParts(parts).catch(invalid.reject),
-    runParts,
-    runPart: partRunner(runParts),
-  } satisfies Partial<DurableContext>);
+  Object.assign(own, partMembers(context, attempt, invalid, ownStep));
   const get = (target: RunnerContext, name: PropertyKey): unknown =>
     Reflect.get(Object.hasOwn(own, name) ? own : target, name);
   return new Proxy(context, { get }) as unknown as DurableContext;

@@ -11,6 +11,8 @@ const commitMs = 0.5;
 class Fixture {
   readonly clock = new VirtualClock();
   readonly pipeline: CommitPipeline;
+  /** The time that each job of `steadily` took. */
+  readonly steadyTimes: Promise<number>[] = [];
   commits = 0;
   hasBacklog = false;
 
@@ -34,14 +36,12 @@ class Fixture {
     return new Promise((resolve) => this.pipeline.add(transition, () => resolve(this.clock.monotonic() - addedAt)));
   }
 
-  /** Submits a job each millisecond, and returns the time that each took. */
-  async steadily(jobs: number): Promise<Promise<number>[]> {
-    const times: Promise<number>[] = [];
+  /** Submits a job each millisecond. */
+  async steadily(jobs: number): Promise<void> {
     for (let n = 0; n < jobs; n++) {
-      times.push(this.store(admit()));
+      this.steadyTimes.push(this.store(admit()));
       await this.clock.advance(1);
     }
-    return times;
   }
 
   /** Returns how often a caller goes through its transitions in 200 ms, if it waits for each. */
@@ -58,10 +58,10 @@ class Fixture {
 describe('the pace of commits', () => {
   it('gathers a steady load into a commit every 5 ms', async () => {
     const fixture = new Fixture();
-    const times = await fixture.steadily(300);
+    await fixture.steadily(300);
     await fixture.clock.advance(10);
     expect(fixture.commits).toBeLessThan(75);
-    expect(Math.max(...(await Promise.all(times)))).toBeLessThanOrEqual(5 + commitMs);
+    expect(Math.max(...(await Promise.all(fixture.steadyTimes)))).toBeLessThanOrEqual(5 + commitMs);
   });
 
   it('holds nothing on an idle system, also after a steady load', async () => {
