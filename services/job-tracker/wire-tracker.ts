@@ -1,3 +1,4 @@
+import { heldBy } from './core/dispatch/ahead/choose-ahead.ts';
 import { type Access, wireAccess } from './access/wire.ts';
 import { type Cluster, wireCluster } from './cluster/wire.ts';
 import { OwnedGroups } from './core/queue/owned-groups.ts';
@@ -32,7 +33,8 @@ export function wireTracker(ports: TrackerPorts, life: TrackerLife): TrackerDeps
   const clock = new StoreClock(ports.clock, (byMs) => life.clockJumped(byMs));
   const groups = new OwnedGroups(config.readyInMemory, config.fewRows, clock);
   const basis = { cluster: config.cluster, member: life.member, registry, store, access, log, clock, groups };
-  const counter = new RunCounter(basis, incarnation);
+  const heldIn = (group: string): number => heldBy(core.directory.ofGroup(group).all);
+  const counter = new RunCounter({ ...basis, heldIn }, incarnation);
   const cluster = wireCluster(ports, life, clock, () => core.directory.all());
   const core: Core = wireCore({ ...basis, ...cluster, counter }, ports, life, {
     admitSchedule: (submission, reply) => schedules.scheduleAdmission.admit(submission, reply),

@@ -24,7 +24,7 @@ beforeEach(async () => {
 });
 
 const counterOf = (incarnation: string): RunCounter =>
-  new RunCounter({ store: { statistics: store }, groups, clock, log: silentLogger }, incarnation);
+  new RunCounter({ store: { statistics: store }, groups, heldIn: () => 0, clock, log: silentLogger }, incarnation);
 
 /** Runs of one type: so many succeed, and so many fail. */
 function run(counter: RunCounter, nodeGroup: string, type: string, succeeded: number, failed = 0): void {

@@ -44,6 +44,8 @@ interface Current {
 export interface CounterDeps {
   store: { statistics: StatisticsStore };
   groups: OwnedGroups;
+  /** Returns the number of a group's tasks that wait on a worker for a slot. They count as ready. */
+  heldIn: (group: string) => number;
   clock: Clock;
   log: Logger;
 }
@@ -115,7 +117,7 @@ export class RunCounter {
             kind.counts.merge(counts);
             kind.isStored = false;
           }
-      recordGauges(current, groups);
+      recordGauges(current, groups, this.#deps.heldIn);
     }
   }
 
@@ -190,10 +192,13 @@ function kindsOf(current: Current, nodeGroup: string, type: string | undefined):
 }
 
 /** Records the numbers of ready and running runs, if they are the highest in this bucket. */
-function recordGauges(current: Current, groups: readonly GroupQueue[]): void {
-  const sum = (field: 'readyCount' | 'executing'): number => groups.reduce((all, group) => all + group[field], 0);
-  const busy = groups.map((group) => ({ name: group.name, ready: group.readyCount, running: group.executing }));
-  for (const { name, ready, running } of [...busy, { name: '', ready: sum('readyCount'), running: sum('executing') }]) {
+function recordGauges(current: Current, groups: readonly GroupQueue[], heldIn: CounterDeps['heldIn']): void {
+  const busy = groups.map(({ name, readyCount, executing }) => {
+    const held = heldIn(name);
+    return { name, ready: readyCount + held, running: executing - held };
+  });
+  const sum = (field: 'ready' | 'running'): number => busy.reduce((all, group) => all + group[field], 0);
+  for (const { name, ready, running } of [...busy, { name: '', ready: sum('ready'), running: sum('running') }]) {
     const kind = kindsOf(current, name, undefined).at(-1);
     if (kind === undefined || kind.nodeGroup !== name) continue;
     const { numbers } = kind.counts;
