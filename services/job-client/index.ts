@@ -23,6 +23,8 @@ export type { JobClientOptions } from './options.ts';
 export type { JobCancel, JobFilter, JobName, JobRetry, RunErasure, RunName, RunRetry } from './jobs/check-requests.ts';
 export type { MessageOptions } from './jobs/messages.ts';
 export type { Attempt, Explanation, GroupCounts } from './jobs/read-runs.ts';
+export type { FeedBeginItem, FeedEndItem, FeedItem, FeedValueItem } from '../../shared/feed/feed-item.ts';
+export type { FollowFeedOptions } from './feeds/follow-feed.ts';
 export type { FollowLogsOptions, LogLine } from './jobs/read-logs.ts';
 export type { TypedJob } from '../../shared/job/library/typed-job.ts';
 export type { GroupLimitChange, KeyFilter, KeyLimitChange } from './limits/limits.ts';

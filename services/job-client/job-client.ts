@@ -25,6 +25,8 @@ import {
 import { accessFor, clockFor } from '../../shared/grpc/in-process.ts';
 import { systemClock, type Timer } from '../../shared/time/clock.ts';
 import { callOwner } from './discover/call-owner.ts';
+import type { FeedItem } from '../../shared/feed/feed-item.ts';
+import { followFeed, type FollowFeedOptions } from './feeds/follow-feed.ts';
 import { cancelMatching, cancelRun, eraseRuns, retryRuns } from './jobs/change-runs.ts';
 import { checkJobFilter, checkJobName, isCancelFilter } from './jobs/check-requests.ts';
 import type { JobCancel, JobFilter, RunErasure, RunName, RunRetry } from './jobs/check-requests.ts';
@@ -320,6 +322,15 @@ export class JobClient {
   /** Yields the lines of a run's log as they come, until the run has ended. To resume, pass the `cursor` of a line as `after`. */
   async *followLogs(run: RunName, options: FollowLogsOptions = {}): AsyncGenerator<LogLine> {
     yield* followLogs(this.#open, run, options);
+  }
+
+  /**
+   * Yields what a run emits, in order and each item once, from its start or `after` a cursor. The last item is its end.
+   * It also works after the run has ended, and waits through a failover. `Value` is not checked.
+   */
+  async *followFeed<Value = unknown>(run: RunName, options: FollowFeedOptions = {}): AsyncGenerator<FeedItem<Value>> {
+    const signal = AbortSignal.any([this.#closing.signal, ...(options.signal ? [options.signal] : [])]);
+    yield* followFeed(this.#open, run, options.after ?? '', signal) as AsyncGenerator<FeedItem<Value>>;
   }
 
   /** Says why a run or schedule waits, as `lts job explain` does. */

@@ -6,6 +6,8 @@ import { StoreClock } from './core/queue/store-clock.ts';
 import { type Core, wireCore } from './core/wire.ts';
 import { type DefinitionParts, wireDefinitions } from './features/definitions/wire.ts';
 import { FailureHandlers } from './features/failure-handlers/failure-handlers.ts';
+import { FeedTails } from './features/feeds/feed-tails.ts';
+import { FeedIntake } from './features/feeds/take-values.ts';
 import { PastReruns } from './features/reruns/past-reruns.ts';
 import { type Schedules, wireSchedules } from './features/schedules/wire.ts';
 import { type Shards, wireShards } from './features/shards/wire.ts';
@@ -19,6 +21,8 @@ interface SingleParts {
   signalRelay: SignalRelay;
   failureHandlers: FailureHandlers;
   pastReruns: PastReruns;
+  feedTails: FeedTails;
+  feedIntake: FeedIntake;
 }
 
 /** All components of a tracker. */
@@ -50,7 +54,10 @@ export function wireTracker(ports: TrackerPorts, life: TrackerLife): TrackerDeps
     sendToOwner: (change) => single.signalRelay.send(change),
   });
   const schedules: Schedules = wireSchedules(core, ports, (follower) => operations.problems.followerMissed(follower));
+  const feedTails = new FeedTails(clock);
   const single: SingleParts = {
+    feedTails,
+    feedIntake: new FeedIntake({ ...core, feedTails }),
     signalRelay: new SignalRelay(core, log),
     failureHandlers: new FailureHandlers(core),
     pastReruns: new PastReruns(store),

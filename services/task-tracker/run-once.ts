@@ -21,6 +21,7 @@ import { plainJson } from '../../shared/text/plain-json.ts';
 import { systemClock, type Timer } from '../../shared/time/clock.ts';
 import { batchOf, takenBy } from '../../shared/workflow/batches.ts';
 import { proxiedStep } from '../../shared/workflow/step-elsewhere.ts';
+import type { FeedSink } from './feed/run-feed.ts';
 import { OwnerCalls, type OwnerRequest } from './parts/owner-calls.ts';
 import { ReportBuffer } from './report/report-buffer.ts';
 import { DecodedJob } from './run/decoded-job.ts';
@@ -62,6 +63,8 @@ export interface EndedAttempt {
   retryAt: Date | undefined;
   /** Texts of the log. */
   logs: string[];
+  /** Values of the feed. */
+  emitted: unknown[];
   /** The last progress that was reported. */
   progress: { fraction: number; text: string } | undefined;
   /** The checkpoint that the next attempt would get. */
@@ -80,6 +83,7 @@ export async function runOnce(runners: Runners, job: JobInput, options: RunOnceO
   const calls = new RecordedCalls(run, options.partResults ?? []);
   const reports = new Reports(run);
   const reportBuffer = new ReportBuffer((message) => reports.take(message), systemClock);
+  const emitted: unknown[] = [];
   const stopErrors: unknown[] = [];
   const stop = await startHooks(runners, (error) => stopErrors.push(error));
   const cancel = (): void => run.abort('cancelled');
@@ -94,6 +98,7 @@ export async function runOnce(runners: Runners, job: JobInput, options: RunOnceO
       clock: systemClock,
       mastership,
       calls,
+      openFeed: () => recordingSink(emitted),
       onEnd,
       stopWaitMs: stopTimeoutMs,
     });
@@ -113,9 +118,18 @@ export async function runOnce(runners: Runners, job: JobInput, options: RunOnceO
     message: isLate ? timedOut(run.job.executionTimeoutMs) : textOf(run),
     retryAt: isLate || run.retryAt === 0 ? undefined : new Date(run.retryAt),
     logs: reports.logs,
+    emitted,
     progress: reports.progress,
     checkpoint: await calls.checkpoint(),
     parts: [...calls.parts.values()],
+  };
+}
+
+function recordingSink(emitted: unknown[]): FeedSink {
+  return {
+    add: ({ json }) => void emitted.push(JSON.parse(json)),
+    flush: () => Promise.resolve(),
+    close: () => undefined,
   };
 }
 

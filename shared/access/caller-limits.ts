@@ -29,7 +29,7 @@ export interface CallerLimitValues {
 interface CallerUsage {
   calls: number;
   streams: number;
-  /** Calls of WatchEnds, WatchResults and PollRuns. They count apart, so that waiting callers can still submit. */
+  /** Calls of WatchEnds, WatchResults, PollRuns and feeds. They count apart, so that waiting callers can still submit. */
   waits: number;
   /** Jobs that may still be submitted. Negative after a large batch, whose jobs count against the next seconds. */
   jobs: number;

@@ -110,6 +110,13 @@ const rows: RpcRows = {
   'JobService/SignalJob': signalRow,
   'JobService/SendMessage': { ...signalRow, idField: 'message_id' },
   'JobService/ListMessages': readContentRow,
+  'JobService/Emit': workRow,
+  'JobService/ReadFeed': {
+    ...readContentRow,
+    scope: { ...ofRun, found: ({ node_group: group }) => group },
+    waitField: 'wait',
+  },
+  'JobService/ReadFeeds': { ...readContentRow, scope: groupScope, waitField: 'wait' },
 
   'ScheduleService/GetSchedule': { ...readRow, roles: senderRoles, scope: groupScope },
   'ScheduleService/ListSchedules': {

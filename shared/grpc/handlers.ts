@@ -219,7 +219,7 @@ function beginLimited(
 }
 
 function callKindOf(rpc: Rpc | undefined): 'calls' | 'streams' | 'waits' {
-  if (rpc?.method === 'PollRuns') return 'waits';
+  if (rpc?.method === 'PollRuns' || rpc?.method.startsWith('ReadFeed')) return 'waits';
   return rpc?.isPoll ? 'streams' : 'calls';
 }
 

@@ -44,6 +44,7 @@ export function contextOf(job: Job): TestContext {
     inputs: {},
     truncatedInputs: [],
     checkpoint: undefined,
+    emit: unused,
     save: unused,
     restKey: unused,
     signals: {},

@@ -53,7 +53,7 @@ const trackerLayers: readonly string[] = [
   'rpc',
   'access',
   ...within('operations', 'alerts problems statistics status'),
-  ...within('features', 'reruns definitions durable-steps erasure schedules waiting shards failure-handlers'),
+  ...within('features', 'reruns definitions durable-steps erasure schedules waiting shards feeds failure-handlers'),
   ...within('core', 'reads recover admit complete feedback dispatch history ownership queue'),
   'cluster',
   'store',

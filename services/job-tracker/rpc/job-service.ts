@@ -7,7 +7,7 @@ import { originOf, startCheckOf } from '../../../shared/access/passed-caller.ts'
 import { submittedSchedules } from '../../../shared/access/schedule-submits.ts';
 import type { SubmitResult } from '../../../shared/grpc/generated/lts/v1/SubmitResult.ts';
 import type { SubmitStreams } from '../../../shared/grpc/submit-streams.ts';
-import type { Handlers, IncomingCall } from '../../../shared/grpc/handlers.ts';
+import { callerLeft, type Handlers, type IncomingCall } from '../../../shared/grpc/handlers.ts';
 import { unaryHandlers } from '../../../shared/grpc/unary-handlers.ts';
 import type { RequestIds } from '../core/admit/request-ids.ts';
 import type { AuditTrail } from '../access/audit/audit-trail.ts';
@@ -21,6 +21,8 @@ import { runNow } from '../operations/status/run-now.ts';
 import { dismissFailures, type DismissFailuresDeps } from '../operations/problems/dismiss-failures.ts';
 import { saveCheckpoint, signalJob } from '../features/waiting/run-state.ts';
 import { toInstance } from '../core/reads/instance-views.ts';
+import { readFeed, readFeeds, type ReadFeedsDeps } from '../features/feeds/read-feeds.ts';
+import type { FeedIntake } from '../features/feeds/take-values.ts';
 import { restKey } from '../features/waiting/rest-key.ts';
 import type { ShardLoads } from '../features/shards/shard-loads.ts';
 import { type BatchDeps, readBatch } from '../core/admit/parts/read-batch.ts';
@@ -36,7 +38,9 @@ export type JobDeps = RerunDeps &
   BatchDeps &
   EraseRequestDeps &
   DismissFailuresDeps &
+  ReadFeedsDeps &
   BackoffDeps & {
+    feedIntake: FeedIntake;
     admission: Admission;
     requestIds: RequestIds;
     shardLoads: ShardLoads;
@@ -87,6 +91,9 @@ export function jobService(handlers: Handlers, deps: JobDeps): Record<string, Un
     }),
     SendMessage: (request, call) => sendMessage({ ...deps, earlierRuns, checkStart: startCheckOf(call) }, request),
     ListMessages: (request) => listMessages(deps, request),
+    Emit: (request) => deps.feedIntake.take(request),
+    ReadFeed: (request, call) => readFeed(deps, request, callerLeft(call)),
+    ReadFeeds: async (request, call) => ({ pages: await readFeeds(deps, request, callerLeft(call)) }),
     SaveJournals: (request) => saveJournals(deps, request),
     ReadJournal: (request) => readChunks(deps, request),
     EraseJobs: (request, call) => eraseJobs(deps, request, startCheckOf(call)),

@@ -15,7 +15,12 @@ export interface LogRow {
    * all readers see the mark, and the highest line number of a run never goes down.
    */
   dropThrough?: number;
+  /** Set in a row that holds values of the run's feed, and is no log line: the number of its last value in the attempt. */
+  emitted?: number;
 }
+
+/** A stored row of a feed. */
+export type FeedRow = Required<Pick<LogRow, 'attempt' | 'emitted' | 'text'>>;
 
 /** A stored log line. */
 export interface StoredLogRow extends LogRow {

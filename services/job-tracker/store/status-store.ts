@@ -5,7 +5,7 @@ import type { EndCause } from '../../../shared/job/ends/end-cause.ts';
 import type { GroupChoice } from './group-choice.ts';
 import type { AttemptOutcome, InstanceState } from './instance-state.ts';
 import type { KeyQueries } from './key-store.ts';
-import type { FeedbackRow, StoredLogRow } from './log-and-feedback-rows.ts';
+import type { FeedbackRow, FeedRow, StoredLogRow } from './log-and-feedback-rows.ts';
 import type { ReadyKey } from './queue-rows.ts';
 import type { Inherited, RunPolicy } from './queue-rows.ts';
 import type { RequestRow } from './request-store.ts';
@@ -78,6 +78,8 @@ export interface StatusStore extends JournalQueries, ScheduleQueries, KeyQueries
   ): Promise<{ rows: StoredLogRow[]; nextAfter: number | undefined }>;
   /** Returns the number of the last log line of an attempt (0: of any) up to `lastLine`, after skipping so many; or 0. */
   lastLogLine(id: string, attempt: number, skipped: number, lastLine?: number): Promise<number>;
+  /** Lists the rows of a feed that have values after this one, by attempt and number. `full` means that there may be more. */
+  listFeed(id: string, attempt: number, number: number, limit: number): Promise<{ rows: FeedRow[]; full: boolean }>;
   /** Returns the log lines that are stored with the end of a run: see `end-lines.ts`. */
   readEndLines(id: string): Promise<string | undefined>;
   /** Lists owed results, dead ones first, then oldest first. */

@@ -1,3 +1,4 @@
+import type { TryFeed } from '../feed/try-feed.ts';
 import type { AsyncResource } from 'node:async_hooks';
 import type { JournalEntry } from '../../../shared/workflow/journal.ts';
 import type { UnreadFailures } from '../parts/unread-failures.ts';
@@ -17,6 +18,8 @@ export type Order = StepOrder | WaitOrder;
 
 /** A call of the runner that has not got its result. */
 export interface Call {
+  /** The values of the running try. */
+  feed?: TryFeed;
   name: string;
   order: Order;
   /** Number of the entries that the runner had seen when it called. */

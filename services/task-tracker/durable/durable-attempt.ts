@@ -17,6 +17,7 @@ import {
   jsonOfEntry,
   sleepMessage,
 } from '../../../shared/workflow/journal.ts';
+import { TryFeed } from '../feed/try-feed.ts';
 import { UnreadFailures } from '../parts/unread-failures.ts';
 import type { JobContext } from '../run/job-context.ts';
 import { noteCause } from '../run/noted-cause.ts';
@@ -118,6 +119,17 @@ export class DurableAttempt {
     const call = this.#stepAround();
     if (call !== undefined) call.isMarkedDone = true;
     return call !== undefined;
+  }
+
+  /** Emits a value for the running step. Outside of steps it fails the run, since each replay would emit it again. */
+  emit(value: unknown): Promise<void> {
+    const feed = this.#stepAround()?.feed;
+    if (feed !== undefined) return feed.emit(value);
+    const error = new DoNotRetry(
+      'a durable run emits only inside a step, because other code runs again after each wait',
+    );
+    this.fail(error);
+    throw error;
   }
 
   /** Whether an earlier attempt has run the present code. */
@@ -414,7 +426,9 @@ export class DurableAttempt {
     const [earlier, beganAt] = [this.#journal.find(name), this.#context.now()];
     const tries = earlier?.tries ?? 0;
     [call.batches, call.isMarkedDone] = [undefined, false];
-    let entry = await tryStep(this.#context, { ...order, name, work, isMarkedDone, tries, key, clock: this.#clock });
+    const feed = (call.feed = new TryFeed(this.#context, name));
+    const clock = this.#clock;
+    let entry = await tryStep(this.#context, { ...order, name, work, isMarkedDone, tries, key, clock, feed });
     entry = withMarks(entry, call, tries);
     const overLimit = this.#limits.book(resultBytes([entry]), call.quota);
     if (overLimit) entry = { name, error: overLimit, tries: tries + 1, isUnsaved: true };

@@ -131,6 +131,7 @@ function contextOf(context: RunnerContext, attempt: DurableAttempt, defaults: St
   const own: Record<PropertyKey, unknown> = {
     markDone: () => attempt.markStepDone() || context.markDone(),
     log: logOf(context, attempt),
+    emit: (value: unknown) => attempt.emit(value),
     step: stepWith(defaults, call),
     sleep: (name: string, until: unknown) =>
       call(name, () => ({ signals: [], until: timeOf(context, until, `the end of ${name}`) })),

@@ -5,6 +5,7 @@ import type { StepPolicy } from './step-options.ts';
 import type { Clock, Timer } from '../../../shared/time/clock.ts';
 import { delayOf } from '../../../shared/time/relative-time.ts';
 import type { JournalEntry, StepError } from '../../../shared/workflow/journal.ts';
+import type { TryFeed } from '../feed/try-feed.ts';
 import { isError, messageOfError } from '../run/error-text.ts';
 import { reportStepError } from '../run/hooks.ts';
 import type { JobContext } from '../run/job-context.ts';
@@ -28,6 +29,7 @@ export interface StepTry extends StepPolicy {
   /** The idempotency key, from which the jitter follows. */
   key: string;
   clock: Clock;
+  feed: TryFeed;
 }
 
 /** How the work of a try has ended. `timeout` is set if that was too late. */
@@ -44,6 +46,7 @@ export async function tryStep(context: JobContext, step: StepTry): Promise<Journ
   let hasReadSignal = false;
   const given: StepContext = {
     key,
+    emit: step.feed.emit,
     get signal() {
       hasReadSignal = true;
       return own.signal;
@@ -55,6 +58,8 @@ export async function tryStep(context: JobContext, step: StepTry): Promise<Journ
     context.signal.removeEventListener('abort', passAbort),
   );
   const mayBeCutShort = end.timeout !== undefined || (context.signal.aborted && (hasReadSignal || context.canSeeAbort));
+  const flushed = step.feed.end();
+  if (flushed) await flushed;
   const ownEnding = 'error' in end ? end.error : endingOf(end.value);
   if ('value' in end && ownEnding === undefined && (!mayBeCutShort || step.isMarkedDone()))
     return { name, ...storedResult(end.value instanceof Outcome ? end.value.message : end.value) };

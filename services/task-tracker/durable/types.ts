@@ -34,6 +34,8 @@ export interface StepContext {
   readonly key: string;
   /** Signal that aborts when the attempt should stop, and at the timeout of the step. See `markDone`. */
   readonly signal: AbortSignal;
+  /** Adds a value to the run's feed, as `emit` of a runner does. All values of a try are stored before its end. */
+  emit(this: void, value: unknown): Promise<void>;
 }
 
 /** Settings of a step, or of all steps of a runner. */

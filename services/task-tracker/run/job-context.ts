@@ -7,6 +7,7 @@ import { capText } from '../../../shared/text/cap-text.ts';
 import { truncatedKindOf } from '../../../shared/text/truncated.ts';
 import type { Clock } from '../../../shared/time/clock.ts';
 import type { TraceContext } from '../../../shared/trace/trace-context.ts';
+import { endedFeedError, type FeedSink, RunFeed } from '../feed/run-feed.ts';
 import { partRunner } from '../parts/one-part.ts';
 import type { OwnerCalls } from '../parts/owner-calls.ts';
 import { refuseUnnamedParts } from '../parts/refused-runs.ts';
@@ -30,6 +31,7 @@ export interface JobContextDeps {
   stopWaitMs?: number | undefined;
   /** Calls to the owner. Undefined in a runner's own thread. */
   calls?: OwnerCalls | undefined;
+  openFeed: (run: Run) => FeedSink;
   /** Called when the run only waits for its parts, and needs no slot. */
   onWaiting?: (run: Run) => void;
 }
@@ -326,6 +328,24 @@ export class JobContext implements RunnerContext {
     run.log ??= new RunLog(run.facts.handle, this.#deps);
     if (run.endedAt !== 0) run.log.close();
     return run.log;
+  }
+
+  /** The feed of the attempt, for steps and for a runner's own thread. */
+  get feed(): RunFeed {
+    const run = this.#run;
+    run.feed ??= new RunFeed(this.#deps.openFeed(run));
+    if (run.endedAt !== 0 || run.aborted === 'lost') run.feed.sink.close(endedFeedError('the attempt'));
+    return run.feed;
+  }
+
+  get emit(): RunnerContext['emit'] {
+    return (value) => {
+      try {
+        return this.feed.emit(value);
+      } catch (error) {
+        return this.#rethrow(error);
+      }
+    };
   }
 
   get progress(): (fraction: number, text?: string) => void {

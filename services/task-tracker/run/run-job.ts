@@ -1,6 +1,7 @@
 import type { Mastership } from '../../../shared/master/master-lease.ts';
 import type { Clock } from '../../../shared/time/clock.ts';
 import type { Tracer } from '../../../shared/trace/open-telemetry.ts';
+import { endedFeedError, type FeedSink } from '../feed/run-feed.ts';
 import type { OwnerCalls } from '../parts/owner-calls.ts';
 import { storedWaitError } from '../parts/refused-runs.ts';
 import { resumeEarlier } from '../parts/resume-earlier.ts';
@@ -25,6 +26,7 @@ export interface RunJobDeps {
   logLines?: number | undefined;
   stopWaitMs?: number | undefined;
   calls?: OwnerCalls | undefined;
+  openFeed: (run: Run) => FeedSink;
   tracer?: Tracer | undefined;
   /** Called when the run only waits for its parts, and needs no slot. */
   onWaiting?: (run: Run) => void;
@@ -181,8 +183,24 @@ function onThrown(run: Run, error: unknown, deps: RunJobDeps): void {
   report(run, deps);
 }
 
-/** Reports the end, after the saves that the runner has not awaited. The next attempt, or a retry, must get their value. */
+/** Reports the end, after the values of the feed. A success whose values are lost becomes an exception. */
 function report(run: Run, deps: RunJobDeps): void {
+  if (run.feed === undefined) return reportAfterSaves(run, deps);
+  const { sink } = run.feed;
+  const onLost = (error: unknown): void => {
+    if (run.outcome === 'ATTEMPT_OUTCOME_SUCCESS' || run.outcome === 'ATTEMPT_OUTCOME_SLEEPS') settleThrown(run, error);
+  };
+  void sink
+    .flush()
+    .catch(onLost)
+    .then(() => {
+      sink.close(endedFeedError('the attempt'));
+      reportAfterSaves(run, deps);
+    });
+}
+
+/** Reports the end, after the saves that the runner has not awaited. The next attempt, or a retry, must get their value. */
+function reportAfterSaves(run: Run, deps: RunJobDeps): void {
   const { checkpoints } = run;
   if (checkpoints === undefined) return reportNow(run, deps);
   // The tracker fails a retry that has left out half-done parts.

@@ -3,6 +3,7 @@ import type { EndCause } from '../../../shared/job/ends/end-cause.ts';
 import { notedCause } from './noted-cause.ts';
 import type { RunState__Output } from '../../../shared/grpc/generated/lts/v1/RunState.ts';
 import type { HookMark } from '../../../shared/shards/hook-mark.ts';
+import type { RunFeed } from '../feed/run-feed.ts';
 import type { Checkpoints } from './checkpoints.ts';
 import type { Span } from '../../../shared/trace/open-telemetry.ts';
 import { linkState, type TraceContext, traceOfJob } from '../../../shared/trace/trace-context.ts';
@@ -79,6 +80,8 @@ export class Run {
   parts: RunParts | undefined;
   /** The saves of the attempt, created lazily. */
   checkpoints: Checkpoints | undefined;
+  /** The feed of the attempt, created lazily. */
+  feed: RunFeed | undefined;
   /** The span of the attempt, if the worker makes spans. */
   span: Span | undefined;
 
@@ -139,6 +142,7 @@ export class Run {
   abort(why: AbortReason): void {
     // A run may save where it was while its worker shuts down. Without a tracker it cannot.
     if (why === 'lost') this.checkpoints?.close(new RunAborted(why));
+    if (why === 'lost') this.feed?.sink.close(new RunAborted(why));
     if (this.aborted !== undefined) return;
     this.aborted = why;
     this.#abortSignal(why);

@@ -4,6 +4,7 @@ import type { Mastership } from '../../../shared/master/master-lease.ts';
 import type { Clock } from '../../../shared/time/clock.ts';
 import { withDeadline } from '../../../shared/time/deadline.ts';
 import type { Tracer } from '../../../shared/trace/open-telemetry.ts';
+import { FeedSender } from '../feed/feed-sender.ts';
 import type { OwnerCalls } from '../parts/owner-calls.ts';
 import type { ReportBuffer } from '../report/report-buffer.ts';
 import type { AbortReason } from '../session/messages.ts';
@@ -67,6 +68,7 @@ export class RunnerPool {
       logLines,
       stopWaitMs: deps.stopWaitMs,
       calls,
+      openFeed: new FeedSender(calls).open,
       tracer,
       onWaiting: (run) => this.#freeSlot(run),
       onEnd: (run) => this.#end(run),

@@ -3,6 +3,7 @@ import { inCleanContext } from '../../../shared/clean-context.ts';
 import { LtsError } from '../../../shared/errors/lts-error.ts';
 import { systemClock } from '../../../shared/time/clock.ts';
 import { Tracer } from '../../../shared/trace/open-telemetry.ts';
+import { ThreadSink } from '../feed/thread-feed.ts';
 import { ReportBuffer } from '../report/report-buffer.ts';
 import { startHooks } from './hooks.ts';
 import { loadRunners, loadTracing } from './load-runners.ts';
@@ -17,6 +18,7 @@ function serve(port: NonNullable<typeof parentPort>, runners: RunnerTable, trace
   let current: Run | undefined;
   port.on('message', (message: ToRunnerThread) => {
     if (message.kind === 'abort') return current?.abort(message.why);
+    if (message.kind === 'flushed') return (current?.feed?.sink as ThreadSink | undefined)?.flushed(message);
     if (message.kind === 'stop') return void stop();
     const run = new Run(message.facts, Buffer.from(message.job));
     current = run;
@@ -28,6 +30,7 @@ function serve(port: NonNullable<typeof parentPort>, runners: RunnerTable, trace
       mastership: () => mastership,
       namespace,
       logLines,
+      openFeed: () => new ThreadSink((each) => port.postMessage(each)),
       onEnd: () => undefined,
     };
     // The main thread has the span of the attempt. Here it is only the active parent.

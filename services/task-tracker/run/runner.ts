@@ -140,6 +140,12 @@ export interface RunnerContext {
   readonly log: RunnerLog;
   /** Reports progress from 0 to 1, with a text of at most 1,024 characters. The latest call wins. */
   progress(this: void, fraction: number, text?: string): void;
+  /**
+   * Adds a JSON value to the run's feed, which clients read with `followFeed`. All values are stored before the result.
+   * Await it, so that a fast runner waits for the store. Throws above 64 KiB, or 16 MiB in an attempt. A durable runner
+   * emits only inside steps.
+   */
+  emit(this: void, value: unknown): Promise<void>;
   /** Returns the time like `Date.now()`, but follows the time of a test scheduler. */
   now(this: void): number;
   /** Id of the run, the same in every attempt. */

@@ -1,4 +1,5 @@
 import type { Mastership } from '../../../shared/master/master-lease.ts';
+import type { Flushed } from '../feed/thread-feed.ts';
 import type { AbortReason } from '../session/messages.ts';
 import type { TaskFacts } from './run.ts';
 
@@ -6,6 +7,7 @@ import type { TaskFacts } from './run.ts';
 export type ToRunnerThread =
   | { kind: 'run'; type: string; facts: TaskFacts; job: Uint8Array; mastership: Mastership }
   | { kind: 'abort'; why: AbortReason }
+  | Flushed
   /** Runs the `stop` hooks, and ends the thread. */
   | { kind: 'stop' };
 

@@ -5,6 +5,8 @@ import { LtsError } from '../../../shared/errors/lts-error.ts';
 import type { Mastership } from '../../../shared/master/master-lease.ts';
 import { startThread } from '../../../shared/start-thread.ts';
 import type { Clock, Timer } from '../../../shared/time/clock.ts';
+import { type FromThreadFeed, takeFromThread } from '../feed/thread-feed.ts';
+import type { JobContext } from './job-context.ts';
 import { readEnded } from '../report/ended-batch.ts';
 import type { ReportBuffer } from '../report/report-buffer.ts';
 import type { ToStream } from '../session/messages.ts';
@@ -50,10 +52,10 @@ export class ThreadRunners {
         'CONFIG_INVALID',
         `runners: ${type} asks for a thread of its own, whose file a bundle lacks; mark light-task-scheduler as external in the bundler`,
       );
-    return async (_context, run) => {
+    return async (context, run) => {
       const thread = this.#idle.pop() ?? this.#spawn();
       try {
-        await thread.run(type, run);
+        await thread.run(type, run, context as JobContext);
       } finally {
         if (thread.alive && this.#idle.length < availableParallelism()) this.#idle.push(thread);
         else await this.#end(thread);
@@ -86,6 +88,7 @@ export class ThreadRunners {
 /** A run in a thread, awaited by the main thread. */
 interface AwaitedRun {
   run: Run;
+  context: JobContext;
   resolve(): void;
   reject(error: Error): void;
 }
@@ -101,7 +104,7 @@ class RunnerThread {
     const workerData: RunnerThreadSettings = { url: deps.url, namespace: deps.namespace, logLines: deps.logLines };
     // It inherits the flags of this process, whose loaders the runners may need.
     this.#worker = startThread(new URL('runner-thread.js', import.meta.url), { workerData });
-    this.#worker.on('message', (message: ToStream) => this.#take(message));
+    this.#worker.on('message', (message: ToStream | FromThreadFeed) => this.#take(message));
     const gone = (error: Error): void => {
       this.alive = false;
       onGone();
@@ -113,7 +116,7 @@ class RunnerThread {
     );
   }
 
-  async run(type: string, run: Run): Promise<void> {
+  async run(type: string, run: Run, context: JobContext): Promise<void> {
     const { clock } = this.#deps;
     let timer: Timer | undefined;
     const onAbort = (): void => {
@@ -122,7 +125,7 @@ class RunnerThread {
     };
     try {
       await new Promise<void>((resolve, reject) => {
-        this.#waiting = { run, resolve, reject };
+        this.#waiting = { run, context, resolve, reject };
         this.#post({
           kind: 'run',
           type,
@@ -158,9 +161,12 @@ class RunnerThread {
     this.#worker.postMessage(message);
   }
 
-  #take(message: ToStream): void {
+  #take(message: ToStream | FromThreadFeed): void {
     const waiting = this.#waiting;
-    if (message.kind !== 'report' || waiting === undefined) return;
+    if (waiting === undefined) return;
+    if (message.kind === 'emit' || message.kind === 'flush')
+      return takeFromThread(waiting.context.feed.sink, message, (flushed) => this.#post(flushed));
+    if (message.kind !== 'report') return;
     const { reportBuffer } = this.#deps;
     for (const line of message.lines ?? []) reportBuffer.line(line);
     for (const progress of message.progress ?? []) reportBuffer.progress(progress);

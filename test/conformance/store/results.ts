@@ -221,6 +221,21 @@ export function results(fixture: () => StoreFixture): void {
     expect((await open.store.status.listLogs(job.id, 0, 2 ** 40, 10, 2 ** 41)).rows).toEqual([]);
   });
 
+  it('lists the rows of a feed by attempt and number, apart from the log', async () => {
+    const open = await opened();
+    const job = admit();
+    await open.commit([job]);
+    const line = { id: job.id, attempt: 1, at: t0, level: 'INFO', text: 'line', truncated: false } as const;
+    const rows = [1, 1, 2].map((attempt, i) => ({ attempt, emitted: [3, 9, 1][i] ?? 0, text: `row ${i}` }));
+    await open.store.appendLogs('group', [line, ...rows.toReversed().map((row) => ({ ...line, ...row }))]);
+    const { status } = open.store;
+    expect(await status.listFeed(job.id, 1, 0, 9)).toEqual({ rows, full: false });
+    expect(await status.listFeed(job.id, 1, 3, 1)).toEqual({ rows: [rows[1]], full: true });
+    expect(await status.listFeed(job.id, 2, 1, 9)).toEqual({ rows: [], full: false });
+    expect((await status.listLogs(job.id, 0, 0, 9)).rows.map(({ text }) => text)).toEqual(['line']);
+    expect(await status.lastLogLine(job.id, 0, 0)).toBe(1);
+  });
+
   it('replaces the oldest lines of a tail with one mark, and drops no other line', async () => {
     const open = await opened();
     const job = admit();

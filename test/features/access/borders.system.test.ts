@@ -220,6 +220,30 @@ describe.each(nodes)('at the %s', (node) => {
     for (const { instance_id } of runs) await scene.admin('JobService/CancelJob', { node_group: own, instance_id });
   });
 
+  it('takes values only for the runs of its group, and shows a feed only with payloads', async () => {
+    const address = scene.addresses[node];
+    const { instance_id, fencing_token } = await scene.stay(own, `feed-${node}`);
+    const batch = { instance_id, fencing_token, first_number: 1, values: [{ json: '"chosen"' }] };
+    const emit = async (role: string, node_group: string): Promise<string> =>
+      answerText(address, await scene.token(role), 'JobService/Emit', { node_group, batches: [batch] });
+    expect(await emit(`submit:${granted}`, own)).toContain('NOT_PERMITTED');
+    expect(await emit(`work:${foreign}`, own)).toContain('NOT_PERMITTED');
+    expect(await emit(`work:${foreign}`, foreign)).toContain('ATTEMPT_OVER');
+    await emit(`work:${granted}`, own);
+    for (const [role, node_group, text] of [
+      [`inspect:${granted}`, own, /chosen/],
+      [`submit:${granted}`, own, /chosen/],
+      [`read:${granted}`, own, /NOT_PERMITTED/],
+      [`inspect:${foreign}`, own, /NOT_PERMITTED/],
+      [`inspect:${foreign}`, foreign, /NOT_PERMITTED|INSTANCE_NOT_FOUND/],
+    ] as const) {
+      const token = await scene.token(role);
+      expect(await answerText(address, token, 'JobService/ReadFeed', { instance_id })).toMatch(text);
+      const feeds = [{ instance_id }];
+      expect(await answerText(address, token, 'JobService/ReadFeeds', { node_group, feeds })).toMatch(text);
+    }
+  });
+
   it('lets keep_edits change no schedule whose kept steps the caller may not start', async () => {
     const name = { node_group: own, task_id: `kept-${node}` };
     const steps = [{ name: 'there', job: { node_group: foreign, type: 'echo' } }];

@@ -8,6 +8,7 @@ export const uses: Record<keyof RunnerContext, Runner> = {
   markDone: ({ markDone }) => markDone(),
   log: ({ log }) => log.info('line'),
   progress: ({ progress }) => progress(0.5, 'half'),
+  emit: ({ emit }) => emit('value'),
   now: ({ now }) => Number.isInteger(now()),
   instanceId: ({ instanceId }) => isId(instanceId),
   attempt: ({ attempt }) => attempt,

@@ -9,7 +9,7 @@ import { isChosen } from '../../../services/job-tracker/store/group-choice.ts';
 import { partIds } from '../../../shared/workflow/part-id.ts';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
 import type { InstanceState } from '../../../services/job-tracker/store/instance-state.ts';
-import type { FeedbackRow, StoredLogRow } from '../../../services/job-tracker/store/log-and-feedback-rows.ts';
+import type { FeedbackRow, FeedRow, StoredLogRow } from '../../../services/job-tracker/store/log-and-feedback-rows.ts';
 import { page } from '../../../services/job-tracker/store/page.ts';
 import type { ReadyKey } from '../../../services/job-tracker/store/queue-rows.ts';
 import { keyOf } from '../../../services/job-tracker/store/ready-key.ts';
@@ -280,10 +280,21 @@ export class MemoryStatus implements StatusStore {
   ): Promise<{ rows: StoredLogRow[]; nextAfter: number | undefined }> {
     return this.#run('listLogs', ({ tables }) => {
       const found = (tables.logs.get(id) ?? []).filter(
-        (row) => row.line > afterLine && row.line <= lastLine && (attempt === 0 || row.attempt === attempt),
+        (row) =>
+          !row.emitted && row.line > afterLine && row.line <= lastLine && (attempt === 0 || row.attempt === attempt),
       );
       const page = found.slice(0, limit);
       return { rows: page, nextAfter: found.length > limit ? page.at(-1)?.line : undefined };
+    });
+  }
+
+  listFeed(id: string, after: number, number: number, limit: number): Promise<{ rows: FeedRow[]; full: boolean }> {
+    return this.#run('listFeed', ({ tables }) => {
+      const rows = (tables.logs.get(id) ?? [])
+        .flatMap(({ attempt, emitted, text }) => (emitted ? { attempt, emitted, text } : []))
+        .filter(({ attempt, emitted }) => (attempt - after || emitted - number) > 0)
+        .sort((a, b) => a.attempt - b.attempt || a.emitted - b.emitted);
+      return pageOfRows(rows, limit, ({ text }) => text);
     });
   }
 
@@ -328,7 +339,7 @@ export class MemoryStatus implements StatusStore {
   lastLogLine(id: string, attempt: number, skipped: number, lastLine = Infinity): Promise<number> {
     return this.#run('lastLogLine', ({ tables }) => {
       const rows = (tables.logs.get(id) ?? []).filter(
-        (row) => row.line <= lastLine && (attempt === 0 || row.attempt === attempt),
+        (row) => !row.emitted && row.line <= lastLine && (attempt === 0 || row.attempt === attempt),
       );
       return rows.at(-1 - skipped)?.line ?? 0;
     });

@@ -40,7 +40,7 @@ export class RunEnds {
   readonly #deps: RunEndsDeps;
   readonly #waiters = new Map<string, Set<Waiter>>();
   /** Callbacks of `listen`, by the id of the run. */
-  readonly #listeners = new Map<string, Set<() => void>>();
+  readonly #listeners = new Map<string, Set<(id: string) => void>>();
   /** Ids to read, and whether their run has ended just now, so that it has no rerun yet. */
   readonly #due = new Map<string, boolean>();
   readonly #recent = new RecentRuns();
@@ -65,7 +65,7 @@ export class RunEnds {
   }
 
   /** Calls back whenever a commit of this tracker has ended one of the runs. Unlike `watch`, it reads nothing. */
-  listen(ids: readonly string[], onEnd: () => void): Timer {
+  listen(ids: readonly string[], onEnd: (id: string) => void): Timer {
     for (const id of ids) this.#listeners.getOrInsert(id, new Set()).add(onEnd);
     const cancel = (): void => {
       for (const id of ids) {
@@ -82,7 +82,7 @@ export class RunEnds {
 
   /** @param last missing if the run has ended in a queue */
   ended(id: string, last?: LastAttempt): void {
-    if (this.#listeners.size > 0) for (const onEnd of this.#listeners.get(id) ?? []) onEnd();
+    if (this.#listeners.size > 0) for (const onEnd of this.#listeners.get(id) ?? []) onEnd(id);
     const row = last && this.#waiters.has(id) ? this.#recent.endedRow(last) : undefined;
     this.#recent.remove(id);
     if (row !== undefined) this.#settle(id, row, noReruns);

@@ -168,9 +168,10 @@ export const copiedTables: readonly CopiedTable[] = [
       ['truncated', 'int', 'truncated <> 0'],
       ['tail_number', 'bigint'],
       ['dropped', 'bigint'],
+      ['emitted', 'int'],
       ['text', 'text'],
     ],
-    select: `SELECT uuid(i.id), l.line, l.attempt, l.at, l.level, l.truncated, l.tail_number, l.dropped, l.text FROM log l JOIN instance i ON i.seq = l.seq`,
+    select: `SELECT uuid(i.id), l.line, l.attempt, l.at, l.level, l.truncated, l.tail_number, l.dropped, l.emitted, l.text FROM log l JOIN instance i ON i.seq = l.seq`,
   },
   {
     name: 'chunk',

@@ -12,7 +12,7 @@ const stepBytes = 256 * 1024;
 /** Maximum number of attempts to number log lines, since a former and a new owner may do so at the same time. */
 const maxTries = 4;
 
-const appendSql = `SELECT ${own}append_logs($1, $2, $3, $4, $5, $6, $7, $8, $9)`;
+const appendSql = `SELECT ${own}append_logs($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)`;
 
 const failSql = `UPDATE lts.feedback f SET deliveries = f.deliveries + 1, last_error = n.message, next_at = n.next_at, dead = n.dead
   FROM unnest($1::uuid[], $2::text[], $3::bigint[], $4::boolean[]) AS n(id, message, next_at, dead) WHERE f.id = n.id`;
@@ -43,6 +43,7 @@ export async function appendLogs(background: RunStatement, nodeGroup: string, li
       step.map(({ text }) => text),
       step.map(({ truncated }) => truncated),
       step.map(({ tailNumber }) => tailNumber ?? null),
+      step.map(({ emitted }) => emitted ?? null),
       nodeGroup,
       JSON.stringify(drops),
     ];

@@ -43,7 +43,7 @@ export function* appendLogs(writer: Writer, nodeGroup: string, lines: readonly L
     writer.transact(({ db, sql }) => {
       const last = db.prepare<[number], number>('SELECT coalesce(max(line), 0) FROM log WHERE seq = ?').pluck();
       const add = db.prepare(
-        'INSERT INTO log (seq, line, attempt, at, level, text, truncated, tail_number) VALUES (?, ?, ?, ?, ?, ?, ?, ?)',
+        'INSERT INTO log (seq, line, attempt, at, level, text, truncated, tail_number, emitted) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)',
       );
       const groupId = db
         .prepare<[string], number>('SELECT group_id FROM node_group WHERE name = ?')
@@ -68,6 +68,7 @@ export function* appendLogs(writer: Writer, nodeGroup: string, lines: readonly L
             row.text,
             row.truncated ? 1 : 0,
             row.tailNumber ?? null,
+            row.emitted ?? null,
           );
       }
       for (const { id, attempt, dropThrough } of droppingLines(step)) {

@@ -3,6 +3,7 @@ import { newId } from '../../../../shared/ids.ts';
 import { refused, type RequestCase, type RequestRpc, taken } from './request-case.ts';
 import { alertRpcs } from './alert-cases.ts';
 import { definitionRpcs } from './definition-cases.ts';
+import { feedRpcs } from './feed-cases.ts';
 import { keyRpcs } from './key-cases.ts';
 import { runStateRpcs } from './run-state-cases.ts';
 import { statisticsRpcs } from './statistics-cases.ts';
@@ -583,6 +584,7 @@ export const requestRpcs: Record<string, RequestRpc> = {
   ...definitionRpcs,
   ...keyRpcs,
   ...runStateRpcs,
+  ...feedRpcs,
   ...taskRpcs,
   'AdminService/GetInstance': {
     type: 'GetInstanceRequest',

@@ -102,3 +102,7 @@ ALTER TABLE lts.live ADD COLUMN is_ahead boolean;
 
 -- The log of a short run, as JSON.
 ALTER TABLE lts.ended ADD COLUMN lines text;
+
+-- A row with values of a run's feed has the number of its last value in the attempt. It is no log line.
+ALTER TABLE lts.log ADD COLUMN emitted int;
+CREATE INDEX log_feed ON lts.log (id, attempt, emitted) WHERE emitted IS NOT NULL;

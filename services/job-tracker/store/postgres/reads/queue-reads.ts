@@ -1,4 +1,4 @@
-import type { StoredLogRow } from '../../log-and-feedback-rows.ts';
+import type { FeedRow, StoredLogRow } from '../../log-and-feedback-rows.ts';
 import type { ReadyDemands, ReadyKey } from '../../queue-rows.ts';
 import { startOfOrder } from '../../ready-key.ts';
 import { levelOf } from '../../common/codes.ts';
@@ -12,8 +12,14 @@ interface LogData extends Omit<StoredLogRow, 'level'> {
   level: number;
 }
 
+const feedSelect = byteLimited(
+  'SELECT attempt, emitted, text FROM lts.log WHERE id = $1 AND emitted IS NOT NULL AND (attempt, emitted) > ($2, $3) ORDER BY attempt, emitted LIMIT $4',
+  'text',
+  'attempt, emitted',
+);
+
 const logSelect = byteLimited(
-  'SELECT l.id, l.line, l.attempt, l.at, l.level, l.text, l.truncated, coalesce(l.dropped, 0) AS dropped, coalesce(l.tail_number, 0) AS "tailNumber" FROM lts.log l WHERE l.id = $1 AND l.line > $2::bigint AND ($3 = 0 OR l.attempt = $3) AND l.line <= $5::bigint ORDER BY l.line LIMIT $4',
+  'SELECT l.id, l.line, l.attempt, l.at, l.level, l.text, l.truncated, coalesce(l.dropped, 0) AS dropped, coalesce(l.tail_number, 0) AS "tailNumber" FROM lts.log l WHERE l.id = $1 AND l.emitted IS NULL AND l.line > $2::bigint AND ($3 = 0 OR l.attempt = $3) AND l.line <= $5::bigint ORDER BY l.line LIMIT $4',
   'text',
   'line',
 );
@@ -72,6 +78,17 @@ export class QueueReads {
     return { rows: lines, nextAfter: full ? found.at(-1)?.line : undefined };
   }
 
+  async listFeed(
+    id: string,
+    attempt: number,
+    number: number,
+    limit: number,
+  ): Promise<{ rows: FeedRow[]; full: boolean }> {
+    const { rows } = await this.#read<FeedRow>(feedSelect, [id, attempt, number, limit]);
+    const found = rows.map((row) => ({ attempt: row.attempt, emitted: row.emitted, text: row.text }));
+    return page(found, limit, ({ text }) => text);
+  }
+
   async readEndLines(id: string): Promise<string | undefined> {
     const { rows } = await this.#read<{ lines: string | null }>('SELECT lines FROM lts.ended WHERE id = $1', [id]);
     return rows[0]?.lines ?? undefined;
@@ -79,7 +96,7 @@ export class QueueReads {
 
   async lastLogLine(id: string, attempt: number, skipped: number, lastLine = 2 ** 31 - 1): Promise<number> {
     const text =
-      'SELECT line FROM lts.log WHERE id = $1 AND line <= $4::bigint AND ($2 = 0 OR attempt = $2) ORDER BY line DESC LIMIT 1 OFFSET $3';
+      'SELECT line FROM lts.log WHERE id = $1 AND emitted IS NULL AND line <= $4::bigint AND ($2 = 0 OR attempt = $2) ORDER BY line DESC LIMIT 1 OFFSET $3';
     return (await this.#read<{ line: number }>(text, [id, attempt, skipped, lastLine])).rows[0]?.line ?? 0;
   }
 

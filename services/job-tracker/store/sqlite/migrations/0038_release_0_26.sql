@@ -72,3 +72,7 @@ ALTER TABLE executing ADD COLUMN is_ahead INTEGER NOT NULL DEFAULT 0;
 
 -- The log of a short run, as JSON.
 ALTER TABLE ended ADD COLUMN lines TEXT;
+
+-- A row with values of a run's feed has the number of its last value in the attempt. It is no log line.
+ALTER TABLE log ADD COLUMN emitted INTEGER;
+CREATE INDEX log_feed ON log (seq, attempt, emitted) WHERE emitted IS NOT NULL;

@@ -1,5 +1,5 @@
 import type { Database, Statement } from 'better-sqlite3';
-import type { StoredLogRow } from '../../log-and-feedback-rows.ts';
+import type { FeedRow, StoredLogRow } from '../../log-and-feedback-rows.ts';
 import type { ReadyDemands, ReadyKey } from '../../queue-rows.ts';
 import type { HeldEpoch, StoredOwner } from '../../queue-store.ts';
 import { startOfOrder } from '../../ready-key.ts';
@@ -12,12 +12,17 @@ interface LogData extends Omit<StoredLogRow, 'level' | 'truncated' | 'id'> {
   truncated: number;
 }
 
+const feedSelect = `SELECT attempt, emitted, text FROM log INDEXED BY log_feed
+  WHERE seq = (SELECT seq FROM instance WHERE id = unhex(?, '-')) AND emitted IS NOT NULL AND (attempt, emitted) > (?, ?)
+  ORDER BY attempt, emitted LIMIT ?`;
+
 type Key = [number, number, number];
 
 /** Short reads: log lines, queue positions, epochs, and the demands of ready rows. */
 export class QueueReads {
   readonly #logs: Statement<[string, number, number, { attempt: number }, number], LogData>;
   readonly #lastLog: Statement<[object], number>;
+  readonly #feed: Statement<[string, number, number, number], FeedRow>;
   readonly #endLines: Statement<[string], string | null>;
   readonly #before: Statement<[string, number, number, number, number], number>;
   readonly #oldest: Statement<[{ group: number; max: number }], ReadyKey>;
@@ -32,14 +37,15 @@ export class QueueReads {
     this.#logs = db.prepare(
       `SELECT l.line, l.attempt, l.at, l.level, l.text, l.truncated, coalesce(l.dropped, 0) AS dropped, coalesce(l.tail_number, 0) AS tailNumber
        FROM instance i CROSS JOIN log l ON l.seq = i.seq
-       WHERE i.id = unhex(?, '-') AND l.line > ? AND l.line <= ? AND (@attempt = 0 OR l.attempt = @attempt) ORDER BY l.line LIMIT ?`,
+       WHERE i.id = unhex(?, '-') AND l.emitted IS NULL AND l.line > ? AND l.line <= ? AND (@attempt = 0 OR l.attempt = @attempt) ORDER BY l.line LIMIT ?`,
     );
     this.#lastLog = db
       .prepare<[object], number>(
         `SELECT l.line FROM instance i CROSS JOIN log l ON l.seq = i.seq
-         WHERE i.id = unhex(@id, '-') AND l.line <= @lastLine AND (@attempt = 0 OR l.attempt = @attempt) ORDER BY l.line DESC LIMIT 1 OFFSET @skipped`,
+         WHERE i.id = unhex(@id, '-') AND l.emitted IS NULL AND l.line <= @lastLine AND (@attempt = 0 OR l.attempt = @attempt) ORDER BY l.line DESC LIMIT 1 OFFSET @skipped`,
       )
       .pluck();
+    this.#feed = db.prepare(feedSelect);
     this.#endLines = db
       .prepare<[string], string | null>("SELECT lines FROM instance JOIN ended USING (seq) WHERE id = unhex(?, '-')")
       .pluck();
@@ -97,6 +103,10 @@ export class QueueReads {
 
   lastLogLine(id: string, attempt: number, skipped: number, lastLine = Number.MAX_SAFE_INTEGER): number {
     return this.#lastLog.get({ id, attempt, skipped, lastLine }) ?? 0;
+  }
+
+  listFeed(id: string, attempt: number, number: number, limit: number): { rows: FeedRow[]; full: boolean } {
+    return page(this.#feed.iterate(id, attempt, number, limit), limit, ({ text }) => text);
   }
 
   readEndLines(id: string): string | undefined {

@@ -2,7 +2,7 @@
 -- function, so that a session plans it once, also behind a pooler. See own.commit for what that demands of a statement.
 CREATE FUNCTION own.append_logs(
   p_ids uuid[], p_attempts int[], p_times bigint[], p_levels smallint[], p_texts text[], p_truncated boolean[], p_tail_numbers bigint[],
-  p_group text, p_drops jsonb
+  p_emitted int[], p_group text, p_drops jsonb
 ) RETURNS void LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_hashjoin = off SET enable_mergejoin = off SET plan_cache_mode = force_generic_plan SET jit = off
 SET max_parallel_workers_per_gather = 0 AS $$
@@ -11,8 +11,9 @@ DECLARE
   v_drop record;
   v_line int;
 BEGIN
-  INSERT INTO lts.log (id, line, attempt, at, level, text, truncated, tail_number)
-  SELECT r.id, coalesce(l.line, 0) + n.line, p_attempts[n.ord], p_times[n.ord], p_levels[n.ord], n.text, p_truncated[n.ord], p_tail_numbers[n.ord]
+  INSERT INTO lts.log (id, line, attempt, at, level, text, truncated, tail_number, emitted)
+  SELECT r.id, coalesce(l.line, 0) + n.line, p_attempts[n.ord], p_times[n.ord], p_levels[n.ord], n.text, p_truncated[n.ord], p_tail_numbers[n.ord],
+    p_emitted[n.ord]
   FROM (
       SELECT id, array_agg(ord ORDER BY ord) AS ords, array_agg(text ORDER BY ord) AS texts
       FROM unnest(p_ids, p_texts) WITH ORDINALITY AS u(id, text, ord) GROUP BY id) r

@@ -1,0 +1,36 @@
+import type { FeedItem__Output } from '../grpc/generated/lts/v1/FeedItem.ts';
+
+/** A value that a runner has emitted. */
+export interface FeedValueItem<Value = unknown> {
+  kind: 'value';
+  /** Place of the item, for the option `after`. */
+  cursor: string;
+  /** Number of the attempt, from 1. */
+  attempt: number;
+  /** Name of the durable step. Empty outside of steps. */
+  step: string;
+  value: Value;
+}
+
+/** The mark before the first value of an attempt, or of a try of a step. Discard the earlier values with this `step`. */
+export interface FeedBeginItem extends Omit<FeedValueItem, 'kind' | 'value'> {
+  kind: 'begin';
+}
+
+/** The last item of a feed. */
+export interface FeedEndItem {
+  kind: 'end';
+  cursor: string;
+  /** Final state of the run, such as SUCCEEDED. */
+  state: string;
+}
+
+/** An item of a run's feed. */
+export type FeedItem<Value = unknown> = FeedValueItem<Value> | FeedBeginItem | FeedEndItem;
+
+/** Converts an item of the contract. */
+export function feedItemOf({ kind, cursor, attempt, step, json, state }: FeedItem__Output): FeedItem {
+  if (kind === 'FEED_ITEM_KIND_END') return { kind: 'end', cursor, state: state.slice('INSTANCE_STATE_'.length) };
+  if (kind === 'FEED_ITEM_KIND_BEGIN') return { kind: 'begin', cursor, attempt, step };
+  return { kind: 'value', cursor, attempt, step, value: JSON.parse(json) };
+}
