@@ -1,7 +1,6 @@
 package lts
 
 import (
-	"cmp"
 	"errors"
 	"slices"
 	"time"
@@ -73,23 +72,26 @@ func (s *session) exchange(l *lane, request *ltspb.ExchangeTasksRequest, settle 
 				s.warn(err)
 			}
 			settle(answers, err)
-			for _, task := range reply.Tasks {
-				// A late reply may have used up a part of its leases.
-				s.begin(task, sentAt.Add(min(time.Since(sentAt), wait)))
-			}
+			// A late reply may have used up a part of its leases.
+			s.take(&reply, sentAt.Add(min(time.Since(sentAt), wait)))
 		})
 	}()
 }
 
-// poll asks for the free slots, and for those that the ends of the same call free. It is nil without any.
+// poll asks for the free slots, and for those that the ends of the same call free. With ends, and while no other poll
+// is open, it also asks for tasks ahead. It is nil if it would ask for nothing.
 func (s *session) poll(ends int) *ltspb.TakeTasksRequest {
 	waiting, unwanted := s.waitingRuns()
-	free := s.Slots - len(s.running) + waiting - len(s.ended) - s.asked + ends
-	if free <= 0 || s.isClosing() || len(unwanted) == len(s.offer.Types) {
+	free := s.Slots - len(s.running) + waiting - len(s.ahead) - len(s.ended) - s.asked + ends
+	wantsAhead := ends > 0 && s.asked == 0
+	if free <= 0 && !wantsAhead || s.isClosing() || len(unwanted) == len(s.offer.Types) {
 		return nil
 	}
 	poll := proto.CloneOf(s.offer)
-	poll.MaxTasks = int32(min(free, 100))
+	poll.MaxTasks = int32(min(max(free, 0), maxItems))
+	if wantsAhead {
+		poll.Held = new(int32(min(len(s.ahead), maxItems)))
+	}
 	if len(unwanted) > 0 {
 		poll.Types = slices.DeleteFunc(poll.Types, func(name string) bool { return unwanted[name] })
 		poll.TypeRules = slices.DeleteFunc(poll.TypeRules, func(rules *ltspb.TypeRules) bool { return unwanted[rules.Type] })
@@ -107,7 +109,7 @@ func (s *session) waitingRuns() (count int, unwanted map[string]bool) {
 	}
 	unwanted = map[string]bool{}
 	for h := range s.waiting {
-		unwanted[cmp.Or(h.task.Job.Type, "default")] = true
+		unwanted[h.jobType()] = true
 	}
 	for _, awaitedType := range s.waiting {
 		delete(unwanted, awaitedType)
@@ -148,11 +150,19 @@ func (s *session) sendEnds() {
 		request.Poll = s.poll(len(sent))
 	}
 	s.exchange(&s.ends, request, func(answers []*ltspb.ExchangeAnswer, _ error) {
-		s.ended = slices.DeleteFunc(s.ended, func(h *heldAttempt) bool { return slices.Contains(sent, h) })
+		// The sent attempts are in the order of s.ended.
+		rest := sent
+		s.ended = slices.DeleteFunc(s.ended, func(h *heldAttempt) bool {
+			isSent := len(rest) > 0 && rest[0] == h
+			if isSent {
+				rest = rest[1:]
+			}
+			return isSent
+		})
 		for i, h := range sent {
 			if answer := answers[i]; answer == nil {
 				h.wasSent, s.ended = true, append(s.ended, h)
-			} else if answer.Error != nil || answer.WasOver && !h.wasSent {
+			} else if answer.Error != nil || answer.WasOver && !h.wasSent && !h.end.NotBegun {
 				h.log.Error("lts: the result does not count", "answer", answer.String())
 			}
 		}
@@ -206,12 +216,20 @@ func (s *session) sendExtensions() {
 }
 
 func (s *session) queueLine(h *heldAttempt, line *ltspb.LogLine) {
-	if h.lines.isEmpty() {
-		s.logging = append(s.logging, h)
+	if !h.shortLog.offer(line) {
+		s.addToBacklog(h, append(h.shortLog.close(), line))
 	}
-	before := h.lines.bytes()
-	h.lines.add(line, s.waitingBytes > maxWaitingBytes)
-	s.waitingBytes += h.lines.bytes() - before
+}
+
+func (s *session) addToBacklog(h *heldAttempt, lines []*ltspb.LogLine) {
+	for _, line := range lines {
+		if h.lines.isEmpty() {
+			s.logging = append(s.logging, h)
+		}
+		before := h.lines.bytes()
+		h.lines.add(line, s.waitingBytes > maxWaitingBytes)
+		s.waitingBytes += h.lines.bytes() - before
+	}
 }
 
 func (s *session) sendLogs() {

@@ -21,28 +21,41 @@ type heldAttempt struct {
 	log     *slog.Logger
 	timeout time.Duration
 	// ctx is the handler's context, which stop ends. dropLease also ends its saves.
-	ctx                  context.Context
-	stop, dropLease      context.CancelCauseFunc
-	renewedAt, stoppedAt time.Time
-	isReported, wasSent  bool
-	lines                logBacklog
+	ctx                           context.Context
+	stop, dropLease               context.CancelCauseFunc
+	beganAt, renewedAt, stoppedAt time.Time
+	isReported, wasSent           bool
+	lines                         logBacklog
+	shortLog                      shortLog
 	// hasToldOfWait is true once the tracker knows that the attempt waits for parts.
 	hasToldOfWait bool
 	end           *ltspb.EndTaskRequest
 }
 
-func (s *session) begin(task *ltspb.Task, leasedAt time.Time) {
-	name := cmp.Or(task.Job.Type, "default")
+func (h *heldAttempt) jobType() string { return cmp.Or(h.task.Job.Type, "default") }
+
+func (s *session) newHeld(task *ltspb.Task, leasedAt time.Time) *heldAttempt {
 	h := &heldAttempt{task: task, renewedAt: leasedAt, timeout: time.Duration(task.Job.GetExecutionTimeout()) * time.Millisecond}
-	h.log = s.log.With("run", task.InstanceId, "attempt", task.Attempt, "type", name)
+	h.log = s.log.With("run", task.InstanceId, "attempt", task.Attempt, "type", h.jobType())
+	return h
+}
+
+// giveBack ends an attempt whose handler has not begun.
+func (s *session) giveBack(h *heldAttempt) {
+	outcome := ltspb.AttemptOutcome_ATTEMPT_OUTCOME_INTERRUPTED
+	s.queueEnd(h, &ltspb.EndTaskRequest{Outcome: outcome, NotBegun: true, Message: "the worker could not begin it"})
+}
+
+func (s *session) begin(task *ltspb.Task, leasedAt time.Time) {
+	h := s.newHeld(task, leasedAt)
+	if s.isClosing() || s.isLeaseOver(h) {
+		s.giveBack(h)
+		return
+	}
 	var lease context.Context
 	lease, h.dropLease = context.WithCancelCause(withTrace(s.ctx, task.Job))
 	h.ctx, h.stop = context.WithCancelCause(lease)
-	if s.isClosing() || s.isLeaseOver(h) {
-		outcome := ltspb.AttemptOutcome_ATTEMPT_OUTCOME_INTERRUPTED
-		s.finish(h, &ltspb.EndTaskRequest{Outcome: outcome, NotBegun: true, Message: "the worker could not begin it"})
-		return
-	}
+	h.beganAt = time.Now()
 	release := func() {}
 	if h.timeout > 0 {
 		h.ctx, release = context.WithTimeoutCause(h.ctx, h.timeout, ErrTimeout)
@@ -64,7 +77,7 @@ func (s *session) begin(task *ltspb.Task, leasedAt time.Time) {
 			release()
 		})
 		// The methods of the handler's error may panic too.
-		if err := recovering(func() error { end = h.perform(s.handlers[name]); return nil }); err != nil {
+		if err := recovering(func() error { end = h.perform(s.handlers[h.jobType()]); return nil }); err != nil {
 			end = h.failed(err)
 		}
 	}()
@@ -219,14 +232,17 @@ func (s *session) finish(h *heldAttempt, end *ltspb.EndTaskRequest) {
 	if h.end != nil {
 		return
 	}
-	end.InstanceId, end.Attempt, end.FencingToken = h.task.InstanceId, h.task.Attempt, h.task.FencingToken
 	end.Message = sendable(end.Message, maxTextBytes)
-	if h.parts != nil {
-		h.parts.complete(end)
-	}
-	h.end = end
+	end.RanFor, end.Logs = new(time.Since(h.beganAt).Milliseconds()), h.shortLog.close()
+	h.parts.complete(end)
 	h.dropLease(nil)
 	delete(s.running, h)
 	delete(s.waiting, h)
+	s.queueEnd(h, end)
+}
+
+func (s *session) queueEnd(h *heldAttempt, end *ltspb.EndTaskRequest) {
+	end.InstanceId, end.Attempt, end.FencingToken = h.task.InstanceId, h.task.Attempt, h.task.FencingToken
+	h.end = end
 	s.ended = append(s.ended, h)
 }

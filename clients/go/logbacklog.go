@@ -99,3 +99,33 @@ func (b *logBacklog) closeGap() {
 	}
 	*b = logBacklog{oldest: next}
 }
+
+// Limits of a short log. They are low, so that a proxy never refuses a result for its lines.
+const (
+	maxShortLines = 32
+	maxShortBytes = 2_048
+)
+
+// shortLog keeps the first lines of an attempt for a moment, so that those of a short one travel with its end.
+type shortLog struct {
+	lines    []*ltspb.LogLine
+	bytes    int
+	isClosed bool
+}
+
+// offer returns false if the line must go to the backlog.
+func (l *shortLog) offer(line *ltspb.LogLine) bool {
+	l.bytes += len(line.Text)
+	if l.isClosed || l.bytes > maxShortBytes || len(l.lines) == maxShortLines {
+		return false
+	}
+	l.lines = append(l.lines, line)
+	return true
+}
+
+// close returns the lines, and takes no further ones.
+func (l *shortLog) close() []*ltspb.LogLine {
+	lines := l.lines
+	*l = shortLog{isClosed: true}
+	return lines
+}

@@ -28,6 +28,8 @@ type session struct {
 	running map[*heldAttempt]bool
 	// waiting has the running attempts that have waited for parts, each with a type that it awaits. They take no slot.
 	waiting map[*heldAttempt]string
+	// ahead has the tasks that wait for a slot, the oldest first.
+	ahead []aheadTask
 	// ended has the attempts whose end is not stored yet. They keep their slots, so that none pile up.
 	ended []*heldAttempt
 	// logging has the attempts whose log lines wait, and waitingBytes is the memory of those.
@@ -58,7 +60,8 @@ func (s *session) run(stop <-chan struct{}) error {
 	defer s.cancel()
 	defer s.sayGoodbye(true)
 	ticks := time.Tick(50 * time.Millisecond)
-	for !s.isClosing() || len(s.running)+len(s.ended)+len(s.logging)+s.asked > 0 {
+	for !s.isClosing() || len(s.running)+len(s.ahead)+len(s.ended)+len(s.logging)+s.asked > 0 {
+		s.advanceAhead(false)
 		s.sendEnds()
 		s.sendPoll()
 		s.sendLogs()
@@ -76,6 +79,7 @@ func (s *session) run(stop <-chan struct{}) error {
 				return errors.Join(s.refusal, s.leftBehind())
 			}
 			for held := range s.running {
+				s.addToBacklog(held, held.shortLog.close())
 				s.supervise(held)
 			}
 			s.sendExtensions()

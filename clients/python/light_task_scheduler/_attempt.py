@@ -18,7 +18,9 @@ class Attempt:
         self.type: str = task["job"].get("type") or "default"
         self.name = {key: task[key] for key in ("instance_id", "attempt", "fencing_token")}
         self.limit = int(task["job"].get("execution_timeout", 0)) / 1000
-        self.limit_at = time.monotonic() + (self.limit or math.inf)
+        self.began_at = self.limit_at = math.inf
+        #: For a task that was sent ahead of a free slot, the time at which it goes back. Otherwise 0.
+        self.begin_by = time.monotonic() + task["begin_within"] / 1000 if task.get("begin_within") else 0
         self.renewed_at = leased_at
         self.extend_at = self.end_at = 0.0
         self.plan_extension(leased_at)
@@ -33,6 +35,10 @@ class Attempt:
         self.end: Json | None = None
         #: Reports that have failed in a row, and those of them that had log lines.
         self.failures = self.log_failures = 0
+
+    def begin(self, now: float) -> None:
+        self.began_at, self.limit_at = now, now + (self.limit or math.inf)
+        self.extend_at = min(self.extend_at, self.limit_at)
 
     def plan_extension(self, now: float) -> None:
         self.extend_at = now + min(self.lease / 5, MAX_EXTEND_PAUSE)

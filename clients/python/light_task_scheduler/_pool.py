@@ -33,6 +33,10 @@ class Pool:
         self.is_closing = False
         #: Time at which a shutdown asks the runners to stop.
         self.grace_until = math.inf
+        #: Number of slots for which open calls may bring tasks.
+        self.reserved = 0
+        #: Short tasks that were sent without a free slot, the oldest first.
+        self.ahead: deque[Attempt] = deque()
         self._starting: set[Slot] = set()
         self._idle: list[Slot] = []
         self._waiting: set[Attempt] = set()
@@ -42,9 +46,9 @@ class Pool:
 
     @property
     def free(self) -> int:
-        """Number of attempts that could begin at once."""
+        """Number of slots that neither an attempt nor an open call has."""
         unused = min(len(self._idle), self._size - len(self.running) + len(self._waiting))
-        return 0 if self.is_closing else unused - len(self._queued)
+        return unused - len(self._queued) - self.reserved
 
     def unwanted_types(self) -> set[str]:
         """Returns the types of which enough runs wait, unless one of them waits for that type, and those of attempts
@@ -56,12 +60,30 @@ class Pool:
             return late
         return late | {each.type for each in self._waiting} - {each.awaited_type for each in self._waiting}
 
-    def take(self, attempt: Attempt) -> None:
-        self._queued.append(attempt)
-        self._begin_queued(time.monotonic())
+    def take(self, attempts: list[Attempt], is_recalled: bool) -> None:
+        for attempt in attempts:
+            (self.ahead if attempt.begin_by else self._queued).append(attempt)
+        while is_recalled and self.ahead:
+            self._give_back(self.ahead.popleft())
+
+    def begin_queued(self, now: float) -> None:
+        """Fills the idle slots, and gives back the tasks that must not wait any longer."""
+        while self._queued:
+            if self.is_closing or self._stop_reason(self._queued[0], now):
+                self._give_back(self._queued.popleft())
+            elif self._idle:
+                self._begin(self._queued.popleft(), now)
+            else:
+                break
+        while self.ahead:
+            if self.is_closing or now >= self.ahead[0].begin_by or self._stop_reason(self.ahead[0], now):
+                self._give_back(self.ahead.popleft())
+            elif self.free > 0:
+                self._begin(self.ahead.popleft(), now)
+            else:
+                break
 
     def supervise(self, now: float) -> None:
-        self._begin_queued(now)
         for slot, attempt in list(self.running.items()):
             if not attempt.stop_reason and (reason := self._stop_reason(attempt, now)):
                 attempt.stop_reason, attempt.stopped_at = reason, now
@@ -94,17 +116,15 @@ class Pool:
         usual = self._soft_limit(attempt) + _CLEAN_UP_SECONDS
         return 0 if attempt.server_stop == "OVER" else min(usual, attempt.renewed_at + attempt.lease - 0.5)
 
-    def _begin_queued(self, now: float) -> None:
-        while self._queued:
-            if self.is_closing or self._stop_reason(self._queued[0], now):
-                end = {"outcome": "INTERRUPTED", "message": "the worker could not begin it", "not_begun": True}
-                self._end(self._queued.popleft(), end)
-            elif self._idle:
-                slot = self._idle.pop()
-                self.running[slot] = self._queued.popleft()
-                slot.begin(self.running[slot].task)
-            else:
-                return
+    def _begin(self, attempt: Attempt, now: float) -> None:
+        slot = self._idle.pop()
+        self.running[slot] = attempt
+        attempt.begin(now)
+        slot.begin(attempt.task)
+
+    def _give_back(self, attempt: Attempt) -> None:
+        attempt.end = {"outcome": "INTERRUPTED", "message": "the worker could not begin it", "not_begun": True}
+        self.ended[attempt] = None
 
     def _refill(self, now: float) -> None:
         if self.is_closing or now < self._refill_at:
@@ -157,6 +177,6 @@ class Pool:
             self._end(attempt, end)
 
     def _end(self, attempt: Attempt, end: Json) -> None:
-        attempt.end = end
+        attempt.end = {**end, "ran_for": round((time.monotonic() - attempt.began_at) * 1000)}
         self._waiting.discard(attempt)
         self.ended[attempt] = None

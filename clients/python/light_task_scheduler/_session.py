@@ -1,8 +1,9 @@
 """Decides what a worker sends and when.
 
 It awaits at most one call of each kind, so that none delays another: ends, which also take tasks for the slots that
-they free; extensions; and the poll of idle slots. An end is repeated until it is answered. After a failure, the next
-report of an attempt has no log lines, so that they never cost a lease or a result. Lines that are left follow the end.
+they free, and short ones ahead; extensions; and the poll of idle slots. An end is repeated until it is answered. After
+a failure, the next report of an attempt has no log lines, so that they never cost a lease or a result. Lines that are
+left follow the end.
 
 A frozen gateway stays in a load balancer's rotation. So while reports have no reply, spare calls repeat them, and the
 first reply counts. The first call stays open, because it may only be slow, and it alone carries log lines and a poll.
@@ -64,12 +65,12 @@ class Session:
         self._awaited: dict[str, _Call] = {}
         #: The refusal of a poll, which ends the worker.
         self.refusal: LtsError | None = None
-        self.gather_until = 0.0
+        self._gather_until = 0.0
         self._last_taken: list[Attempt] = []
         # Attempts whose end is stored, but not all their log lines.
         self._trailing: set[Attempt] = set()
-        # Tasks that open calls have asked for, and the ends whose slots are among them.
-        self._asked = self._ends_with_poll = 0
+        # The ends whose slots the open call has asked tasks for.
+        self._ends_with_poll = 0
         self._max_bytes = MAX_CALL_BYTES
         self._poll_failures = 0
         self._poll_at = self._warn_at = 0.0
@@ -80,7 +81,11 @@ class Session:
 
     @property
     def is_idle(self) -> bool:
-        return not (self._pool.ended or self._trailing or self._asked)
+        return not (self._pool.ended or self._pool.ahead or self._trailing or self._pool.reserved)
+
+    def wake_times(self) -> list[float]:
+        """Returns the times at which `end_and_take` may have work although no message has come."""
+        return [self._gather_until, self._pool.ahead[0].begin_by if self._pool.ahead else 0]
 
     @property
     def is_saying_goodbye(self) -> bool:
@@ -92,11 +97,12 @@ class Session:
 
     def end_and_take(self, now: float) -> None:
         pool = self._pool
-        is_gathering = now < self.gather_until and not all(each.end for each in self._last_taken)
+        pool.begin_queued(now)
+        is_gathering = now < self._gather_until and not all(each.end for each in self._last_taken)
         if not ("ends" in self._awaited or is_gathering):
             if items := self._items("ends", (each for each in pool.ended if self._can_end(each, now))):
-                poll = None if any(each.failures for each in items) else self._poll(len(items))
-                self._ends_with_poll = len(items) if poll else 0
+                poll = None if any(each.failures for each in items) else self._poll(len(items), not pool.reserved)
+                self._ends_with_poll = len(items) if poll and poll["max_tasks"] else 0
                 self._start("ends", items, poll)
         if "poll" not in self._awaited and now >= self._poll_at and (poll := self._poll(self._ends_with_poll)):
             self._start("poll", {}, poll)
@@ -123,12 +129,13 @@ class Session:
             return True
         return not attempt.lines_in_flight and len(attempt.lines.first(self._max_bytes // 2)) == len(attempt.lines)
 
-    def _poll(self, ends: int) -> Json | None:
+    def _poll(self, ends: int, wants_ahead: bool = False) -> Json | None:
         """Returns a poll for the free slots. A result keeps its slot until it is sent, so that none pile up."""
-        count = min(self._pool.free - self._asked - len(self._pool.ended) + ends, 100)
-        if count <= 0:
+        pool = self._pool
+        count = max(0, min(pool.free - len(pool.ahead) - len(pool.ended) + ends, _MAX_ITEMS))
+        if pool.is_closing or not (count or wants_ahead):
             return None
-        unwanted = self._pool.unwanted_types()
+        unwanted = pool.unwanted_types()
         types = [each for each in self._offer["types"] if each not in unwanted]
         if unwanted and not types:
             return None
@@ -136,7 +143,8 @@ class Session:
         wait = _POLL_WAIT / 10 if unwanted else _POLL_WAIT
         declared = self._offer["type_rules"]
         rules = [declared[each] for each in types if each in declared]
-        return {**self._offer, "types": types, "type_rules": rules, "max_tasks": count, "wait": round(wait * 1000)}
+        poll = {**self._offer, "types": types, "type_rules": rules, "max_tasks": count, "wait": round(wait * 1000)}
+        return {**poll, "held": min(len(pool.ahead), _MAX_ITEMS)} if wants_ahead else poll
 
     def _items(self, kind: str, attempts: Iterable[Attempt]) -> dict[Attempt, Json]:
         """Returns the reports that fit into one call. Log lines get at most half of it."""
@@ -159,7 +167,7 @@ class Session:
 
     def _start(self, kind: str, items: dict[Attempt, Json], poll: Json | None) -> None:
         call = self._awaited[kind] = _Call(kind, items, poll["max_tasks"] if poll else 0, self._spare_pause())
-        self._asked += call.asked
+        self._pool.reserved += call.asked
         self._send(kind, items, poll, partial(self._on_reply, call))
 
     def _spare_pause(self) -> float:
@@ -178,7 +186,7 @@ class Session:
         lane.start(partial(self._exchange.call, request, timeout), then)
 
     def _on_reply(self, call: _Call, reply: Json | Exception) -> None:
-        self._asked -= call.asked
+        self._pool.reserved -= call.asked
         if self._awaited.get(call.kind) is call:
             self._settle(call, call.items, call.sent_at, reply)
         else:
@@ -188,8 +196,7 @@ class Session:
         # A late reply may have used up a part of its leases.
         leased_at = min(time.monotonic(), call.sent_at + _POLL_WAIT) if call.kind == "poll" else call.sent_at
         taken = [Attempt(task, self._lease, leased_at) for task in reply.get("tasks", ())]
-        for attempt in taken:
-            self._pool.take(attempt)
+        self._pool.take(taken, reply.get("recall", False))
         if call.kind == "ends":
             self._last_taken = taken
 
@@ -211,7 +218,7 @@ class Session:
         now, kind = time.monotonic(), call.kind
         del self._awaited[kind]
         if kind == "ends":
-            self._ends_with_poll, self.gather_until = 0, now + min(now - at, _MAX_GATHER_SECONDS)
+            self._ends_with_poll, self._gather_until = 0, now + min(now - at, _MAX_GATHER_SECONDS)
         if isinstance(reply, Exception):
             # The only JobTracker grants a whole lease when it is back.
             if kind == "extends" and self._exchange.is_lone_server_down(reply):
@@ -234,7 +241,8 @@ class Session:
             self._drop_sent_lines(attempt)
         if call.kind == "ends":
             del self._pool.ended[attempt]
-            if "error" in answer or answer.get("was_over") and not (attempt.failures or call.has_spares):
+            may_be_over = attempt.failures or call.has_spares or item.get("not_begun")
+            if "error" in answer or answer.get("was_over") and not may_be_over:
                 cause = answer.get("error", "its attempt was over")
                 logger.error("the result of run %s may not count: %s", attempt.instance_id, cause)
             if attempt.lines:

@@ -208,5 +208,5 @@ class Worker(Hooks):
                 session.pool.supervise(now)
                 session.extend(now)
                 session.send_spares(now)
-        wake_at = min((each.gather_until for each in sessions if each.gather_until > now), default=self._tick_at)
+        wake_at = min((at for each in sessions for at in each.wake_times() if at > now), default=self._tick_at)
         reactor.turn(wake_at - now)

@@ -79,6 +79,7 @@
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { sized } from '../../../kit/sized.ts';
+import { aheadCases } from './ahead-cases.ts';
 import type { Case, Library } from './case.ts';
 import { durableCases } from './durable-cases.ts';
 import { faultCases } from './fault-cases.ts';
@@ -102,6 +103,7 @@ const allCases = [
   ...faultCases,
   ...runnerCases,
   ...typeCases,
+  ...aheadCases,
   ...partCases,
   ...nameCases,
   ...followCases,

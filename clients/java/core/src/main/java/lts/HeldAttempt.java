@@ -17,7 +17,8 @@ final class HeldAttempt {
     LEASE_LOST(ATTEMPT_OUTCOME_INTERRUPTED, "stopped because its lease was not renewed"),
     ATTEMPT_OVER(ATTEMPT_OUTCOME_INTERRUPTED, "stopped because the scheduler takes no more parts from it"),
     PARTS_LOST(ATTEMPT_OUTCOME_INTERRUPTED, "stopped because the store has lost its parts"),
-    SHUTDOWN(ATTEMPT_OUTCOME_INTERRUPTED, "stopped by the shutdown of its worker");
+    SHUTDOWN(ATTEMPT_OUTCOME_INTERRUPTED, "stopped by the shutdown of its worker"),
+    RETURNED(ATTEMPT_OUTCOME_INTERRUPTED, "the worker could not begin it");
 
     final AttemptOutcome outcome;
     final String text;
@@ -30,6 +31,9 @@ final class HeldAttempt {
 
   final Task task;
   final Failures failures = new Failures();
+  final ShortLog shortLog = new ShortLog();
+  /** If the task was sent ahead of a free slot, the time at which it goes back. */
+  final long beginBy;
   /** The next extension, with the latest progress. */
   volatile ExtendTaskRequest extension;
   /** Time from which the current lease counts. */
@@ -54,6 +58,8 @@ final class HeldAttempt {
   /** For each batch that waits, the types of its parts. */
   private final Map<Object, Set<String>> waits = new ConcurrentHashMap<>();
   private Thread thread;
+  /** Negative until the runner begins. */
+  private long beganAt = -1;
   private Stop stop;
   private long stoppedAt;
   private EndTaskRequest end;
@@ -61,6 +67,7 @@ final class HeldAttempt {
   HeldAttempt(Task task, long leasedAt) {
     this.task = task;
     renewedAt = leasedAt;
+    beginBy = Time.now() + task.getBeginWithin();
     extension = name().build();
   }
 
@@ -94,6 +101,7 @@ final class HeldAttempt {
     synchronized (this) {
       if (end != null) return;
       thread = Thread.currentThread();
+      beganAt = Time.now();
     }
     var outcome = Outcomes.of(ATTEMPT_OUTCOME_EXCEPTION, "the error of the runner cannot be described");
     try {
@@ -188,6 +196,7 @@ final class HeldAttempt {
     if (end != null) return;
     endedAt = Time.now();
     outcome.setInstanceId(task.getInstanceId()).setAttempt(task.getAttempt()).setFencingToken(task.getFencingToken());
+    if (beganAt >= 0) outcome.setRanFor(endedAt - beganAt).addAllLogs(shortLog.close());
     if (lastPart != null) outcome.setLastPart(lastPart);
     var hasFailed = outcome.getOutcome() == ATTEMPT_OUTCOME_FAILED || outcome.getOutcome() == ATTEMPT_OUTCOME_EXCEPTION;
     if (endCause != null && hasFailed) outcome.setEndCause(endCause);

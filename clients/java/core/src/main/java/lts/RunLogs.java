@@ -22,6 +22,17 @@ final class RunLogs {
   }
 
   synchronized void add(HeldAttempt attempt, LogLine line) {
+    if (attempt.shortLog.offer(line)) return;
+    release(attempt);
+    addToBacklog(attempt, line);
+  }
+
+  /** Sends the lines that wait for the end of an attempt. */
+  synchronized void release(HeldAttempt attempt) {
+    attempt.shortLog.close().forEach(line -> addToBacklog(attempt, line));
+  }
+
+  private void addToBacklog(HeldAttempt attempt, LogLine line) {
     var backlog = backlogs.computeIfAbsent(attempt, key -> new LogBacklog());
     int before = backlog.bytes;
     backlog.add(line, totalBytes > MAX_TOTAL_BYTES);

@@ -1,6 +1,7 @@
 package lts;
 
 import java.lang.System.Logger.Level;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -20,7 +21,7 @@ import lts.proto.*;
  * for another. A fifth thread stops runners in time, and ends the session.
  *
  * <p>An attempt has its slot until its end is answered. A call that may bring tasks reserves their slots first.
- * An attempt that waits for parts has a thread, but no slot.
+ * An attempt that waits for parts has a thread, but no slot. Short tasks that come ahead take the slots of ended runners.
  */
 final class Session {
   record Settings(TakeTasksRequest poll, Map<String, Runner> runners, int slots, long graceMs, long stopWaitMs) {}
@@ -59,6 +60,10 @@ final class Session {
   private final ExecutorService executor = Executors.newCachedThreadPool(work -> thread("runner", true, work));
   private final List<Thread> loops = new ArrayList<>();
   private final Set<HeldAttempt> held = new LinkedHashSet<>();
+  /** The held attempts that have not ended. */
+  private final Set<HeldAttempt> active = new LinkedHashSet<>();
+  /** Tasks that wait for a slot, the oldest first. They are not held yet. */
+  private final ArrayDeque<HeldAttempt> ahead = new ArrayDeque<>();
   private int reserved;
   /** The attempts of the last reply, and their start. */
   private List<HeldAttempt> newest = List.of();
@@ -88,6 +93,7 @@ final class Session {
   synchronized void stop() {
     if (isStopping()) return;
     stoppedAt = Time.now();
+    wake();
     sayGoodbye(false);
   }
 
@@ -97,7 +103,7 @@ final class Session {
       while ((count = reserve(0)) == 0) wait();
     }
     try {
-      exchange(List.of(), count, POLL_WAIT_MS, POLL_TIMEOUT_MS);
+      exchange(List.of(), count, false, POLL_WAIT_MS, POLL_TIMEOUT_MS);
     } catch (LtsException error) {
       failure = error;
       if (Protocol.endsPolling(error)) refusal.complete(error);
@@ -109,13 +115,16 @@ final class Session {
   private void deliver() throws InterruptedException {
     List<HeldAttempt> ends;
     int count;
+    boolean wantsAhead;
     synchronized (this) {
-      while ((ends = nextEnds()).isEmpty() || isGathering()) wait(ends.isEmpty() ? 0 : 1);
+      ends = awaitEnds();
       // Each lost reply would cost further tasks their leases, so a repeated call takes none.
-      count = ends.stream().allMatch(attempt -> attempt.tries == 0) ? reserve(ends.size()) : 0;
+      var isFirstTry = ends.stream().allMatch(attempt -> attempt.tries == 0);
+      wantsAhead = isFirstTry && reserved == 0 && !isStopping();
+      count = isFirstTry ? reserve(ends.size()) : 0;
       ends.forEach(attempt -> attempt.tries++);
     }
-    var answers = exchange(ends, count, 0, Math.min(leaseMs, POLL_TIMEOUT_MS));
+    var answers = exchange(ends, count, wantsAhead, 0, Math.min(leaseMs, POLL_TIMEOUT_MS));
     for (int at = 0; at < ends.size(); at++) {
       var answer = answers.get(at);
       var attempt = ends.get(at);
@@ -125,6 +134,16 @@ final class Session {
         Log.write(Level.WARNING, "the result of " + attempt + " came after its lease, so the job may run again");
     }
     Exchange.requireAnswered(answers);
+  }
+
+  private List<HeldAttempt> awaitEnds() throws InterruptedException {
+    while (true) {
+      advanceAhead(false);
+      var isGathering = isGathering();
+      var ends = isGathering ? List.<HeldAttempt>of() : nextEnds();
+      if (!ends.isEmpty()) return ends;
+      wait(isGathering ? 1 : ahead.isEmpty() ? 0 : Math.max(1, ahead.getFirst().beginBy - Time.now()));
+    }
   }
 
   private boolean isGathering() {
@@ -147,15 +166,19 @@ final class Session {
   }
 
   private int reserve(int freed) {
-    int used = (int) held.stream().filter(attempt -> !attempt.isWaiting()).count();
-    int count = isStopping() || wantedTypes().isEmpty() ? 0 : Math.max(0, Math.min(100, settings.slots() - used - reserved + freed));
+    int free = settings.slots() - held.size() + waiting().size() - ahead.size() - reserved + freed;
+    int count = free <= 0 || isStopping() || wantedTypes().isEmpty() ? 0 : Math.min(Limits.BATCH_ITEMS, free);
     reserved += count;
     return count;
   }
 
+  private List<HeldAttempt> waiting() {
+    return active.stream().filter(HeldAttempt::isWaiting).toList();
+  }
+
   /** Leaves out the types of which enough runs wait. A type that one of them waits for is always wanted. */
   private synchronized List<String> wantedTypes() {
-    var waiting = held.stream().filter(HeldAttempt::isWaiting).toList();
+    var waiting = waiting();
     var all = settings.poll().getTypesList();
     if (waiting.size() < Math.max(settings.slots(), MAX_WAITING_RUNS)) return all;
     var unwanted = new HashSet<>(waiting.stream().map(HeldAttempt::type).toList());
@@ -186,15 +209,16 @@ final class Session {
   }
 
   /** Returns the answers to the ends, and frees the {@code count} reserved slots. */
-  private List<ExchangeAnswer> exchange(List<HeldAttempt> ends, int count, long longestWaitMs, long timeoutMs)
+  private List<ExchangeAnswer> exchange(List<HeldAttempt> ends, int count, boolean wantsAhead, long longestWaitMs, long timeoutMs)
       throws InterruptedException {
     try {
       var request = ExchangeTasksRequest.newBuilder().addAllEnds(ends.stream().map(HeldAttempt::end).toList());
       var types = wantedTypes();
       // The other types may soon be wanted again.
       long waitMs = types.size() < settings.poll().getTypesCount() ? longestWaitMs / 10 : longestWaitMs;
-      if (count > 0 && !types.isEmpty()) request.setPoll(pollFor(types).setMaxTasks(count).setWait(waitMs));
+      if ((count > 0 || wantsAhead) && !types.isEmpty()) request.setPoll(pollFor(types).setMaxTasks(count).setWait(waitMs));
       else if (ends.isEmpty()) return List.of();
+      if (wantsAhead && request.hasPoll()) request.getPollBuilder().setHeld(Math.min(aheadCount(), Limits.BATCH_ITEMS));
       long dueAt = Time.now() + waitMs;
       var reply = exchange.call(request, timeoutMs);
       failure = null;
@@ -204,35 +228,63 @@ final class Session {
         for (int at = 0; at < ends.size(); at++) ends.get(at).isReleased = !reply.getEnds(at).getError().getRetryable();
         held.removeIf(attempt -> attempt.isReleased);
         newest = reply.getTasksList().stream().map(task -> new HeldAttempt(task, leasedAt)).toList();
-        held.addAll(newest);
-        startRunners();
+        for (var attempt : newest)
+          if (attempt.task.getBeginWithin() > 0) ahead.add(attempt);
+          else activate(attempt);
+        if (reply.getRecall()) advanceAhead(true);
         newestAt = Time.now();
       }
       return reply.getEndsList();
     } finally {
       synchronized (this) {
         reserved -= count;
-        notifyAll();
+        wake();
       }
     }
   }
 
-  /** An attempt whose lease is in doubt waits for its first extension. */
-  private synchronized void startRunners() {
-    for (var attempt : held) {
-      if (attempt.isStarted) continue;
-      if (isStopping()) attempt.stop(Stop.SHUTDOWN);
-      if (attempt.end() != null || Time.now() - attempt.renewedAt > leaseMs / 3) continue;
-      var job = new JobContext(attempt, client.codec, client.clock, save -> client.call(JobServiceGrpc.getSaveCheckpointMethod(), save),
-          line -> logs.add(attempt, line));
-      job.newBatches = () -> new Batches(client, attempt, job::warn, () -> onWait(attempt));
-      job.newJournal = () -> new Journal(client, attempt, settings.poll().getNodeId());
-      executor.execute(() -> {
-        attempt.run(settings.runners().get(attempt.type()), job);
-        wake();
-      });
-      attempt.isStarted = true;
+  /** Begins waiting tasks in the slots that no open call has reserved, and returns those that must go back. */
+  private void advanceAhead(boolean isRecalled) {
+    while (!ahead.isEmpty()) {
+      if (isRecalled || isStopping() || Time.now() >= ahead.getFirst().beginBy) {
+        ahead.getFirst().stop(Stop.RETURNED);
+        held.add(ahead.remove());
+      } else if (active.size() - waiting().size() + reserved < settings.slots()) {
+        activate(ahead.remove());
+      } else {
+        return;
+      }
     }
+  }
+
+  private void activate(HeldAttempt attempt) {
+    held.add(attempt);
+    active.add(attempt);
+    startRunner(attempt);
+  }
+
+  /** An attempt whose lease is in doubt waits for its first extension. */
+  private void startRunner(HeldAttempt attempt) {
+    if (attempt.isStarted) return;
+    if (isStopping()) attempt.stop(Stop.SHUTDOWN);
+    if (attempt.end() != null || Time.now() - attempt.renewedAt > leaseMs / 3) return;
+    var job = new JobContext(attempt, client.codec, client.clock, save -> client.call(JobServiceGrpc.getSaveCheckpointMethod(), save),
+        line -> logs.add(attempt, line));
+    job.newBatches = () -> new Batches(client, attempt, job::warn, () -> onWait(attempt));
+    job.newJournal = () -> new Journal(client, attempt, settings.poll().getNodeId());
+    executor.execute(() -> {
+      try {
+        attempt.run(settings.runners().get(attempt.type()), job);
+      } finally {
+        onReturn(attempt);
+      }
+    });
+    attempt.isStarted = true;
+  }
+
+  private synchronized void onReturn(HeldAttempt attempt) {
+    active.remove(attempt);
+    wake();
   }
 
   /** Extends all leases, also of attempts whose result is on its way. */
@@ -286,11 +338,16 @@ final class Session {
       // A stopping worker takes no parts, so a run that waits for them moves at once, unless it may not run again.
       var canMove = attempt.isWaiting() && attempt.task.getJob().getOnWorkerLoss() != OnWorkerLoss.ON_WORKER_LOSS_FAIL;
       if (pastGrace >= 0 || isStopping() && canMove) attempt.stop(Stop.SHUTDOWN);
+      logs.release(attempt);
       attempt.abandonAfter(settings.stopWaitMs());
       attempt.failForLateStep(settings.stopWaitMs());
     }
-    wake();
-    startRunners();
+    synchronized (this) {
+      active.forEach(this::startRunner);
+      // Some attempts end without their runner.
+      active.removeIf(attempt -> attempt.end() != null);
+      wake();
+    }
     if (pastGrace > LEAVE_MS || isStopping() && isIdle()) leave();
   }
 
@@ -353,14 +410,19 @@ final class Session {
   }
 
   private synchronized boolean isIdle() {
-    return held.isEmpty() && reserved == 0 && logs.isEmpty();
+    return held.isEmpty() && ahead.isEmpty() && reserved == 0 && logs.isEmpty();
   }
 
   private synchronized List<HeldAttempt> attempts() {
     return List.copyOf(held);
   }
 
+  private synchronized int aheadCount() {
+    return ahead.size();
+  }
+
   private synchronized void wake() {
+    advanceAhead(false);
     notifyAll();
   }
 }
