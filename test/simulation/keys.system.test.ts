@@ -58,6 +58,29 @@ it('keeps the limit of a key over all workers and across a takeover, and gives i
   expect(statesOf(rows)).toEqual(['EXECUTING', 'EXECUTING', 'EXECUTING', 'WAITING']);
 });
 
+it('starts the next run of a key in the commit that ends the one before', async () => {
+  const cluster = await start({ keys: { inOrder: true } });
+  const rows = await submit(cluster, times(20, { type: 'second', limit_key: 'a' }), 500);
+  const { db } = cluster.world;
+  const { onCommit } = db;
+  const commits: string[] = [];
+  db.onCommit = (batch, outcomes) => {
+    onCommit(batch, outcomes);
+    commits.push(batch.transitions.map(({ kind }) => kind).join());
+  };
+  await cluster.pass(minute);
+  expect(statesOf(rows)).toEqual(Array(20).fill('SUCCEEDED'));
+  expect(commits.filter((kinds) => kinds.includes('start'))).toEqual(Array(19).fill('finish,promote,start'));
+  expect(cluster.world.history.violations).toEqual([]);
+});
+
+it('lets keys with a backlog take turns at a single slot', async () => {
+  const cluster = await start({ keys: { inOrder: true } }, { workThreads: 1, workersPerGroup: 1 });
+  const jobs = ['a', 'b', 'c'].flatMap((key) => times(3, { type: 'second', limit_key: key }));
+  const rows = (await submit(cluster, jobs, minute)).toSorted((a, b) => startOf(a) - startOf(b));
+  expect(rows.map(({ policy }) => policy.limitKey).join('')).toBe('abcabcabc');
+});
+
 it('starts a key at its rate, without a second burst after a takeover', async () => {
   const cluster = await start({ keys: { startsPerSecond: 0.02 } });
   const rows = await submit(cluster, times(4, { limit_key: 'a' }));

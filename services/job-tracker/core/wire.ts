@@ -25,6 +25,7 @@ import { Dispatcher } from './dispatch/dispatcher.ts';
 import { Leases } from './dispatch/polling/leases.ts';
 import { PollingWorkers } from './dispatch/polling/polling-workers.ts';
 import { roomForKey } from './dispatch/room-for-key.ts';
+import { TurnSlots } from './dispatch/turn-slots.ts';
 import { stateForTask, type TaskSignalDeps } from './dispatch/task-signals.ts';
 import { WorkerDirectory } from './dispatch/worker-directory.ts';
 import { ClientMasters } from './feedback/client-masters.ts';
@@ -270,9 +271,11 @@ function wireRunPath(deps: Foundation & Peers, wiring: Wiring): RunPath {
     stateForTask: (execution, job, own) => stateForTask(signals, execution, job, own),
   });
   const endingRuns: EndingRuns = new EndingRuns({ ...deps, dispatcher, follow });
-  const dueTimer = new DueTimer(groups, pipeline, follow, clock, (group) =>
-    roomForKey(group, directory.ofGroup(group.name).all),
-  );
+  const turnSlots = new TurnSlots(groups, dispatcher);
+  const dueTimer = new DueTimer(groups, pipeline, follow, clock, {
+    roomOf: (group) => roomForKey(group, directory.ofGroup(group.name).all),
+    slotsOf: (group) => turnSlots.take(group),
+  });
   const oldestReady = new OldestReady(groups, store);
   const repairLocks = new RepairLocks();
   const logs = new LogIntake(store, clock, log, groups.executions);
@@ -280,6 +283,7 @@ function wireRunPath(deps: Foundation & Peers, wiring: Wiring): RunPath {
   const settlement = new AttemptSettlement({
     ...deps,
     ...path,
+    turnSlots,
     startFollowers,
     passMessages: (run) => passMessages({ ...deps, follow }, run),
   });

@@ -32,6 +32,9 @@ import type { QueuedPlacement } from './transitions.ts';
  *
  * The owner ends each commit of a group with keys by a `promote`. Keys that are still noted at the end of a commit are
  * stored as due, like those that wait for their rate, and `nextDue` reports them. So a kill loses no turn.
+ *
+ * That `promote` may bring a slot for each keyed run that ends in its commit (`Promote.slots`). A released run of the same kind
+ * then starts in it, which saves a commit between two runs of a key.
  */
 
 /** Due time of a run that is held by its key. */

@@ -184,6 +184,16 @@ export interface Promote {
   releaseAt?: number | undefined;
   /** Number of runs that can start at once. If only one key gets a turn, it may have that many ready. */
   room?: number | undefined;
+  /** Slots in which released runs start at once, as by a `Start` at `now`. */
+  slots?: readonly TurnSlot[] | undefined;
+}
+
+/** A reserved slot for the first attempt of a run that has exactly this group, type and policy, and so this key. */
+export interface TurnSlot extends Pick<Start, 'worker' | 'fence'> {
+  nodeGroup: string;
+  type: string;
+  /** In the form of `policyText`. */
+  policy: string;
 }
 
 /**
@@ -322,6 +332,8 @@ export interface PromoteOutcome {
   ready: NewlyReady[];
   /** Runs that their keys hold now. One that came due may be in `ready` too. */
   held?: HeldRun[] | undefined;
+  /** The rows of `ready` that have started, each with the fence of its slot. */
+  started?: Pick<Start, 'seq' | 'fence'>[] | undefined;
   nextDueAt: number | undefined;
 }
 

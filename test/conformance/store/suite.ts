@@ -32,6 +32,7 @@ import { searches } from './searches.ts';
 import { shrinking } from './shrink.ts';
 import { statistics } from './statistics.ts';
 import { tasksAhead } from './tasks-ahead.ts';
+import { turnStarts } from './turn-starts.ts';
 import { setBack } from './set-back.ts';
 
 /** Tests for every implementation of QueueStore. */
@@ -60,6 +61,9 @@ export function queueStoreConformance(name: string, make: MakeFixture): void {
     });
     describe('tasks ahead', () => {
       tasksAhead(current);
+    });
+    describe('starts in the turn of a key', () => {
+      turnStarts(current);
     });
     describe('long batches', () => {
       batches(current);

@@ -31,7 +31,14 @@ import {
   type ScheduleQueries,
   type ScheduleRow,
 } from '../../../services/job-tracker/store/schedule-store.ts';
-import type { Outcome, Transition } from '../../../services/job-tracker/store/transitions.ts';
+import { startsOfTurn } from '../../../services/job-tracker/store/common/turn-starts.ts';
+import type {
+  Outcome,
+  Promote,
+  PromoteOutcome,
+  Start,
+  Transition,
+} from '../../../services/job-tracker/store/transitions.ts';
 import { isManual, isGuarded, isRunKey, namesOf } from '../../../services/job-tracker/store/task-key.ts';
 import { timeOfId } from '../../../shared/ids.ts';
 import { allKeys, heldByKeyUntil } from '../../../services/job-tracker/store/key-store.ts';
@@ -49,6 +56,7 @@ import {
   taskKey,
 } from './rows.ts';
 import { purgeRequests } from './requests.ts';
+import { keptStateOf } from './run-states.ts';
 import { applyTransition } from './transitions.ts';
 import { MemoryAudit } from './memory-audit.ts';
 import { MemoryStatistics } from '../../kit/memory-statistics.ts';
@@ -117,15 +125,30 @@ export class MemoryDatabase {
         `a transition touches partition ${unheld.partition}, but the commit brings no epoch for it`,
         true,
       );
-    const outcomes = batch.transitions.map((asked) => {
+    // Listeners get the starts of a turn as transitions of their own, after its promote.
+    const [transitions, effects]: [Transition[], Outcome[]] = [[], []];
+    const apply = (asked: Transition): Outcome => {
       const t = this.#bounded(asked);
       const outcome = applyTransition(this.tables, t);
       this.onApplied(t, outcome);
-      return outcome;
-    });
+      transitions.push(asked);
+      effects.push(outcome);
+      return t.kind === 'promote' && outcome.kind === 'promote' ? this.#startInTurn(t, outcome, apply) : outcome;
+    };
+    const outcomes = batch.transitions.map(apply);
     storeNotedKeys(this.tables);
-    this.onCommit(batch, outcomes);
+    this.onCommit({ ...batch, transitions }, effects);
     return outcomes;
+  }
+
+  #startInTurn(t: Promote, outcome: PromoteOutcome, apply: (start: Start) => Outcome): PromoteOutcome {
+    const { tables } = this;
+    const starts = startsOfTurn(t, outcome.ready, (seq) => 'runState' in keptStateOf(tables.rows.get(seq) as Row));
+    if (starts.length === 0) return outcome;
+    for (const start of starts) apply(start);
+    const isNoted = tables.notedKeys.values().some(({ partition }) => partition === t.partition);
+    const started = starts.map(({ seq, fence }) => ({ seq, fence }));
+    return { ...outcome, started, nextDueAt: isNoted ? 0 : outcome.nextDueAt };
   }
 
   #bounded(t: Transition): Transition {

@@ -1,6 +1,7 @@
 import { LtsError, toLtsError } from '../../../../shared/errors/lts-error.ts';
 import type { Clock } from '../../../../shared/time/clock.ts';
 import { finalMessage } from '../../../../shared/workflow/kept-ending.ts';
+import type { TurnSlots } from '../dispatch/turn-slots.ts';
 import type { CommitPipeline, Settle } from '../queue/commit-pipeline.ts';
 import type { FollowCommits } from '../queue/follow-commits.ts';
 import type { Execution, OwnedGroups } from '../queue/owned-groups.ts';
@@ -40,6 +41,7 @@ interface Ending {
 interface SettlementDeps extends LeftOutDeps {
   pipeline: CommitPipeline;
   follow: FollowCommits;
+  turnSlots: Pick<TurnSlots, 'ending'>;
   /** Starts the downstream schedules of a run, and then calls `end` with the time of its end. */
   startFollowers: (run: Execution, end: (at: number) => Promise<void>) => Promise<void>;
   runParts: Pick<RunParts, 'hasUnfinished' | 'cancelBeforeEnd'>;
@@ -128,7 +130,7 @@ export class AttemptSettlement {
     { execution, hints, settled }: Ending,
     decision: Finish,
   ): Promise<'cancelled' | 'scheduleStopped' | undefined> {
-    const { pipeline, follow } = this.#deps;
+    const { pipeline, follow, turnSlots } = this.#deps;
     return new Promise((resolve) => {
       const onCommit: Settle<Finish> = (finished, error) => {
         if (error !== undefined) {
@@ -142,6 +144,7 @@ export class AttemptSettlement {
         if (finished.applied) follow.finished(execution, decision, finished);
         settled(finished.applied, undefined, finished.applied && 'state' in decision.next);
       };
+      turnSlots.ending(execution);
       pipeline.add(decision, onCommit, undefined, execution.nodeGroup);
     });
   }

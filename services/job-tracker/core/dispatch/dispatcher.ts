@@ -7,10 +7,10 @@ import type { StartGate } from '../queue/start-gate.ts';
 import { withTypeRules } from '../../store/common/open-rules.ts';
 import type { WithStatus } from '../../store/status-store.ts';
 import { busyOf, type Execution, type GroupQueue, type OwnedGroups } from '../queue/owned-groups.ts';
-import type { ReadyRow, RunPolicy } from '../../store/queue-rows.ts';
+import { type ReadyRow, type RunPolicy, smallJobBytes } from '../../store/queue-rows.ts';
 import { compareReady } from '../../store/ready-key.ts';
 import type { RunState } from '../../store/run-state-store.ts';
-import { nextForSlot, workerAhead } from './ahead/choose-ahead.ts';
+import { isLimited, nextForSlot, workerAhead } from './ahead/choose-ahead.ts';
 import { shiftClaiming } from './claiming-rows.ts';
 import type { GroupWorkers, Taken } from './group-workers.ts';
 import { type LateRunDeps, LateRuns } from './late-runs.ts';
@@ -276,14 +276,7 @@ export class Dispatcher {
 
   /** Returns the workers of the group if a new run may start without going through the queue. */
   #workersIfNext(group: GroupQueue, job: StartingRun, held: number): GroupWorkers | undefined {
-    if (
-      group.queuedKeys.has(job.policy.limitKey) ||
-      !group.places.allows(job.policy) ||
-      this.#pausedGroups.has(group.name) ||
-      this.#stopped ||
-      this.#groups.hasHalted(group.name) ||
-      group.gate.reachedLimit(busyOf(group), this.#clock) !== undefined
-    )
+    if (group.queuedKeys.has(job.policy.limitKey) || !group.places.allows(job.policy) || this.#isClosed(group))
       return undefined;
     const workers = this.workersOf(group);
     // A new job may start before the jobs ahead only if any worker can run any of them, no limit applies, and a free slot
@@ -293,14 +286,35 @@ export class Dispatcher {
     return jobsAhead > 0 && !(mayPass && workers.haveMoreFree(jobsAhead)) ? undefined : workers;
   }
 
+  /** Reserves a slot for a run like this one that its key may release, if that takes none from a run before it. */
+  reserveForTurn(group: GroupQueue, like: StartingRun): Reservation | undefined {
+    if (this.#isClosed(group) || !this.#groups.isOpen(group.partition)) return undefined;
+    const workers = this.workersOf(group);
+    // A limit would count the ending run and this one together.
+    if (isLimited(group, like.type)) return undefined;
+    const { ready } = group;
+    const jobsAhead = ready.size + ready.aside.size + ready.parked.size + group.admitting + group.held;
+    if (!ready.whole || (jobsAhead > 0 && (workers.differ || !workers.haveMoreFree(jobsAhead)))) return undefined;
+    return this.#reserveSlot(group, workers, like, smallJobBytes);
+  }
+
+  /** Whether no run of the group may start past the queue. */
+  #isClosed(group: GroupQueue): boolean {
+    return (
+      this.#pausedGroups.has(group.name) ||
+      this.#stopped ||
+      this.#groups.hasHalted(group.name) ||
+      group.gate.reachedLimit(busyOf(group), this.#clock) !== undefined
+    );
+  }
+
   /**
    * Estimates the number of ready jobs after which a new job of this type gets the next free slot. Undefined if a job that
    * cannot start may stand before those that can, so that `reserve` refuses them while slots are free.
    */
   placeInLine(group: GroupQueue, type: string): number | undefined {
     const workers = this.workersOf(group);
-    const isLimited = group.gate.isLimited || group.types.limited.has(type);
-    if (workers.differ || group.ready.aside.size > 0 || isLimited || this.#groups.hasHalted(group.name))
+    if (workers.differ || group.ready.aside.size > 0 || isLimited(group, type) || this.#groups.hasHalted(group.name))
       return undefined;
     const ahead = readyAhead(group, workers);
     if (ahead === 0) return 0;

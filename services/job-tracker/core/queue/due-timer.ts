@@ -2,7 +2,9 @@ import type { Clock, Timer } from '../../../../shared/time/clock.ts';
 import type { Trailer, CommitPipeline } from './commit-pipeline.ts';
 import type { FollowCommits } from './follow-commits.ts';
 import type { GroupQueue, OwnedGroups } from './owned-groups.ts';
-import type { Promote } from '../../store/transitions.ts';
+import { policyText } from '../../store/common/policy-text.ts';
+import type { Promote, TurnSlot } from '../../store/transitions.ts';
+import type { Reservation } from '../dispatch/reservation.ts';
 
 /** Maximum number of rows that one commit promotes. */
 const promoteAtOnce = 1_000;
@@ -11,6 +13,20 @@ const maxSleepMs = 1_000;
 const retryMs = 500;
 /** Maximum time by which the due time of released runs is ahead of the clock. */
 const maxAheadMs = 50;
+
+/** A slot that is kept for a run of this type that a turn may release. */
+export interface TurnReservation {
+  group: GroupQueue;
+  type: string;
+  reservation: Reservation;
+}
+
+/** What the workers of a group can give to the turns of its keys. */
+interface TurnSupply {
+  /** Returns `Promote.room`. */
+  roomOf(group: GroupQueue): number;
+  slotsOf(group: GroupQueue): TurnReservation[];
+}
 
 /**
  * Makes waiting rows ready when they are due. Memory holds only the next due time of each partition, the rows stay in
@@ -22,7 +38,7 @@ export class DueTimer {
   readonly #pipeline: CommitPipeline;
   readonly #follow: FollowCommits;
   readonly #clock: Clock;
-  readonly #roomOf: (group: GroupQueue) => number;
+  readonly #supply: TurnSupply;
   readonly #promoting = new Set<number>();
   #timer: Timer | undefined;
   /** Time at which the timer fires, in monotonic milliseconds. */
@@ -30,15 +46,14 @@ export class DueTimer {
   /** Due time of the runs that keys have released last. */
   #releasedAt = 0;
 
-  /** @param roomOf returns `Promote.room` */
   constructor(
     groups: OwnedGroups,
     pipeline: CommitPipeline,
     follow: FollowCommits,
     clock: Clock,
-    roomOf: (group: GroupQueue) => number = () => 0,
+    supply: TurnSupply = { roomOf: () => 0, slotsOf: () => [] },
   ) {
-    this.#roomOf = roomOf;
+    this.#supply = supply;
     this.#groups = groups;
     this.#pipeline = pipeline;
     this.#follow = follow;
@@ -101,27 +116,43 @@ export class DueTimer {
 
   /** Returns a promotion for each partition in which one of these groups uses keys. */
   #turnsOf(names: ReadonlySet<string>): Trailer<Promote>[] {
-    const rooms = new Map<number, number>();
+    const turns = new Map<number, { room: number; slots: TurnReservation[] }>();
     for (const name of names) {
       const group = this.#groups.groups.get(name);
-      if (group?.keyLimits !== undefined)
-        rooms.set(group.partition, rooms.has(group.partition) ? 0 : this.#roomOf(group));
+      if (group?.keyLimits === undefined) continue;
+      const other = turns.get(group.partition);
+      const room = other === undefined ? this.#supply.roomOf(group) : 0;
+      turns.set(group.partition, { room, slots: [...(other?.slots ?? []), ...this.#supply.slotsOf(group)] });
     }
-    return Array.from(rooms, ([partition, room]) => this.#promotion(partition, this.#clock.now(), room));
+    return Array.from(turns, ([partition, { room, slots }]) =>
+      this.#promotion(partition, this.#clock.now(), room, slots),
+    );
   }
 
-  #promotion(partition: number, now: number, room?: number): Trailer<Promote> {
+  #promotion(partition: number, now: number, room?: number, kept: TurnReservation[] = []): Trailer<Promote> {
     // Runs that a later commit releases come later, also within one millisecond.
     const releaseAt = Math.min(Math.max(now, this.#releasedAt + 1), now + maxAheadMs);
     this.#releasedAt = releaseAt;
     const settle: Trailer<Promote>['settle'] = (outcome, error) => {
+      const seqsByFence = new Map(outcome?.started?.map(({ fence, seq }) => [fence, seq]));
+      const started = new Map<number, Reservation>();
+      for (const { reservation } of kept) {
+        const seq = seqsByFence.get(reservation.start.fence);
+        reservation.release(seq !== undefined);
+        if (seq !== undefined) started.set(seq, reservation);
+      }
       if (!this.#groups.partitions.has(partition)) return;
-      if (error !== undefined) return this.dueAt(partition, now + retryMs);
-      const { nextDueAt } = outcome;
-      this.#follow.promoted(partition, outcome);
+      const turn = { at: now, started, groups: kept.map(({ group }) => group) };
+      this.#follow.promoted(partition, outcome ?? { ready: [] }, turn);
+      const nextDueAt = error === undefined ? outcome.nextDueAt : now + retryMs;
       if (nextDueAt !== undefined) this.dueAt(partition, nextDueAt);
       else this.arm();
     };
-    return { transition: { kind: 'promote', partition, now, limit: promoteAtOnce, releaseAt, room }, settle };
+    const slots = kept.length === 0 ? undefined : kept.map(slotOf);
+    return { transition: { kind: 'promote', partition, now, limit: promoteAtOnce, releaseAt, room, slots }, settle };
   }
+}
+
+function slotOf({ group, type, reservation: { start, policy } }: TurnReservation): TurnSlot {
+  return { nodeGroup: group.name, type, policy: policyText(policy), worker: start.worker, fence: start.fence };
 }

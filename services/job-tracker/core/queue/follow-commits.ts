@@ -32,6 +32,15 @@ export interface LastAttempt {
   finish: Pick<Finish, 'next' | 'at' | 'end'>;
 }
 
+/** The use that a promote has made of its slots. */
+interface TurnStarts {
+  at: number;
+  /** The slot of each run that has started, by its arrival. */
+  started: ReadonlyMap<number, Reservation>;
+  /** The groups that had slots reserved, which may be free again. */
+  groups: readonly GroupQueue[];
+}
+
 /** Callbacks for committed changes, implemented in `core/commit-listener.ts`. */
 export interface CommitListener {
   /** Called when an instance became ready. */
@@ -277,8 +286,8 @@ export class FollowCommits {
   }
 
   /** Follows the promotion of waiting instances that are due, and the turns of keys. */
-  promoted(partition: number, { ready, held = [] }: PromoteOutcome): void {
-    const touched = new Set<GroupQueue>();
+  promoted(partition: number, { ready, held = [] }: Pick<PromoteOutcome, 'ready' | 'held'>, turn: TurnStarts): void {
+    const touched = new Set(turn.groups);
     for (const { nodeGroup, id, seq, wasReady } of held) {
       const group = this.#groups.group(nodeGroup, partition);
       this.#left(group, seq, wasReady ? 'ready' : 'waiting');
@@ -293,7 +302,9 @@ export class FollowCommits {
       this.#left(group, row.seq, limitKey === undefined ? 'waiting' : 'heldByKey');
       if (limitKey !== undefined) group.queuedKeys.released(limitKey, row.seq);
       group.readyCount++;
-      this.#listener.ready(group, row);
+      const reservation = turn.started.get(row.seq);
+      if (reservation === undefined) this.#listener.ready(group, row);
+      else this.started(group, row, turn.at, reservation, row.job as Buffer);
       this.#listener.runs.active(row.id);
       touched.add(group);
     }

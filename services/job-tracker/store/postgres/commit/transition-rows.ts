@@ -176,11 +176,11 @@ export function otherRow(t: OtherTransition, ord: number, names: BatchNames): Ot
   const createsGroup = t.kind === 'limit' || t.kind === 'limitKey' || t.kind === 'rest';
   const groupIndex =
     t.kind === 'promote' ? undefined : names.group(t.nodeGroup, createsGroup ? t.partition : undefined);
-  return { ord, kind: t.kind, part: t.partition, group_index: groupIndex, ...argumentsOf(t) };
+  return { ord, kind: t.kind, part: t.partition, group_index: groupIndex, ...argumentsOf(t, names) };
 }
 
 /** A transition is its own `args`, but with stored codes for names, and with a text of users moved to `value`. */
-function argumentsOf(t: OtherTransition): Pick<OtherRow, 'args' | 'value'> {
+function argumentsOf(t: OtherTransition, names: BatchNames): Pick<OtherRow, 'args' | 'value'> {
   switch (t.kind) {
     case 'save': {
       const journal = t.journal && { ...t.journal, demand: demandColumn(policyOf(t.journal.policy ?? null)) };
@@ -202,9 +202,15 @@ function argumentsOf(t: OtherTransition): Pick<OtherRow, 'args' | 'value'> {
     }
     case 'endRuns':
       return { args: { ...t, by: leftCodes[t.by] }, value: undefined };
-    case 'promote':
+    case 'promote': {
+      const slots = t.slots?.map(({ nodeGroup, type, policy, fence, worker }) => ({
+        kind: `${nodeGroup}\n${type}\n${policy}`,
+        fence,
+        workerIndex: names.worker(worker, t.now),
+      }));
       // Held runs are never due.
-      return { args: { ...t, now: Math.min(t.now, heldUntil - 1) }, value: undefined };
+      return { args: { ...t, now: Math.min(t.now, heldUntil - 1), slots }, value: undefined };
+    }
     default:
       return { args: t, value: undefined };
   }

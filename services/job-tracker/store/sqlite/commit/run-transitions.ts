@@ -17,6 +17,7 @@ import type {
 import { isManual, isRunKey, storedTaskOf } from '../../task-key.ts';
 import { endCauseCode, outcomeCodes, stateCodes } from '../../common/codes.ts';
 import { policyOf, policyText } from '../../common/policy-text.ts';
+import { startsOfTurn } from '../../common/turn-starts.ts';
 import { recordEnd } from './ended-row.ts';
 import type { Facts } from './facts-cache.ts';
 import { holdKey, holdKeyForParts } from './key-holds.ts';
@@ -204,7 +205,11 @@ export function promote(w: WriterState, t: Promote): PromoteOutcome {
     else (outcome.held ??= []).push(heldRun(w, row.seq, row.groupId, false));
   }
   giveTurns(w, t, outcome);
-  return { ...outcome, nextDueAt: w.sql.nextDue.get({ partition: t.partition }) ?? undefined };
+  for (const each of startsOfTurn(t, outcome.ready, (seq) => 'runState' in runStateOf(w.states.stored.get(seq))))
+    if (start(w, each).started) (outcome.started ??= []).push({ seq: each.seq, fence: each.fence });
+  // A start may need another turn of its key.
+  const isNoted = w.notedKeys.values().some(({ partition }) => partition === t.partition);
+  return { ...outcome, nextDueAt: isNoted ? 0 : (w.sql.nextDue.get({ partition: t.partition }) ?? undefined) };
 }
 
 /** Stores the first late result beside the record of its attempt. */

@@ -147,10 +147,6 @@ export class BatchPacker {
         this.bound(t);
         break;
       case 'promote':
-        this.numbers.push(t.now, t.limit);
-        this.optional(t.releaseAt);
-        this.optional(t.room);
-        break;
       case 'limitKey':
       case 'hurry':
       case 'rest':
@@ -297,10 +293,7 @@ export class BatchReader {
         return { kind, partition, ...this.#attempt(), worker: this.#worker(), at: this.number() };
       case 'cancel':
         return this.#cancel(partition);
-      case 'promote': {
-        const [now, limit] = [this.number(), this.number()];
-        return { kind, partition, now, limit, releaseAt: this.optional(), room: this.optional() };
-      }
+      case 'promote':
       case 'limitKey':
       case 'hurry':
       case 'rest':

@@ -1,5 +1,5 @@
 -- Applies a transition that is applied alone. p_group is NULL if its group has never been used.
-CREATE FUNCTION own.apply_other(t own.other, p_group int) RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
+CREATE FUNCTION own.apply_other(t own.other, p_group int, p_worker_ids int[]) RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
 DECLARE
   v_args CONSTANT jsonb := t.args;
   v_id CONSTANT uuid := v_args ->> 'id';
@@ -9,7 +9,8 @@ BEGIN
   CASE t.kind
     WHEN 'promote' THEN
       RETURN QUERY SELECT * FROM own.promote(t.ord, t.part, p_now => (v_args ->> 'now')::bigint, p_limit => (v_args ->> 'limit')::int,
-        p_release_at => coalesce(v_args ->> 'releaseAt', v_args ->> 'now')::bigint, p_room => (v_args ->> 'room')::int);
+        p_release_at => coalesce(v_args ->> 'releaseAt', v_args ->> 'now')::bigint, p_room => (v_args ->> 'room')::int,
+        p_slots => v_args -> 'slots', p_worker_ids => p_worker_ids);
     WHEN 'save' THEN
       IF v_args ? 'journal' THEN
         RETURN QUERY SELECT * FROM own.save_journal(t.ord, t.part, p_group, v_id,

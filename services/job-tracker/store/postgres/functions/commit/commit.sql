@@ -43,7 +43,7 @@ BEGIN
       RETURN QUERY SELECT * FROM own.enroll(v_round.enrolls, v_group_ids, v_client_ids);
     END IF;
     FOREACH v_other IN ARRAY v_round.others LOOP
-      RETURN QUERY SELECT * FROM own.apply_other(v_other, v_group_ids[v_other.group_index]);
+      RETURN QUERY SELECT * FROM own.apply_other(v_other, v_group_ids[v_other.group_index], v_worker_ids);
     END LOOP;
   END LOOP;
 

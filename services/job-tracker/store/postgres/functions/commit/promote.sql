@@ -1,5 +1,6 @@
 -- Step 2: makes due waiting rows ready, and gives keys their turns.
-CREATE FUNCTION own.promote(p_ord int, p_part int, p_now bigint, p_limit int, p_release_at bigint, p_room int) RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
+CREATE FUNCTION own.promote(p_ord int, p_part int, p_now bigint, p_limit int, p_release_at bigint, p_room int, p_slots jsonb, p_worker_ids int[])
+RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
 DECLARE
   v_seqs bigint[];
   v_notes text[];
@@ -19,7 +20,9 @@ BEGIN
     RETURN QUERY SELECT * FROM own.hold_keyed(array_fill(p_ord, ARRAY[cardinality(v_seqs)]), v_seqs);
   END IF;
   IF current_setting('lts.noted_keys', true) <> '' OR EXISTS (SELECT FROM lts.limit_key WHERE part = p_part AND wake_at <= p_now) THEN
-    RETURN QUERY SELECT * FROM own.give_turns(p_ord, p_part, p_now, p_release_at, p_room);
+    RETURN QUERY SELECT * FROM own.give_turns(p_ord, p_part, p_now, p_release_at, p_room, p_slots, p_worker_ids);
   END IF;
-  RETURN NEXT own.outcome('set', p_ord, (SELECT json_build_object('nextDueAt', due_at) FROM own.next_due(p_part)));
+  -- A start may need another turn of its key.
+  RETURN NEXT own.outcome('set', p_ord, (SELECT json_build_object('nextDueAt',
+    CASE WHEN p_slots IS NOT NULL AND EXISTS (SELECT FROM own.noted_keys() WHERE part = p_part) THEN 0 ELSE due_at END) FROM own.next_due(p_part)));
 END $$;

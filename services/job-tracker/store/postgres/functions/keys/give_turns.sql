@@ -1,6 +1,7 @@
 -- Gives a turn to the keys of a partition that are noted or due. common/key-turn.ts has the same rules, with the names
 -- of their numbers.
-CREATE FUNCTION own.give_turns(p_ord int, p_part int, p_now bigint, p_release_at bigint, p_room int) RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
+CREATE FUNCTION own.give_turns(p_ord int, p_part int, p_now bigint, p_release_at bigint, p_room int, p_slots jsonb, p_worker_ids int[])
+RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
 DECLARE
   v_released bigint[];
   v_taken_back own.outcome[];
@@ -56,9 +57,9 @@ BEGIN
     WHERE NOT s.is_plain AND CASE WHEN r.is_ready THEN NOT r.is_first AND (s.holds_urgent OR r.priority NOT IN (-2147483648, -2147483648 - 4294967296)) ELSE r.is_first END
   ), moved AS (
     UPDATE lts.live l SET state = CASE WHEN m.is_ready THEN ${WAITING} ELSE ${READY} END, due_at = CASE WHEN m.is_ready THEN own.held_by_key() ELSE p_release_at END
-    FROM moves m WHERE l.ctid = m.at RETURNING l.seq, l.id, l.group_id, m.is_ready
+    FROM moves m WHERE l.ctid = m.at RETURNING l.seq, l.priority, l.id, l.group_id, m.is_ready
   )
-  SELECT array_agg(seq) FILTER (WHERE NOT is_ready),
+  SELECT array_agg(seq ORDER BY priority, seq) FILTER (WHERE NOT is_ready),
     array_agg(own.outcome('heldByKey', p_ord, json_build_object(
       'nodeGroup', (SELECT name FROM lts.node_group g WHERE g.group_id = moved.group_id), 'id', id, 'seq', seq, 'wasReady', true))) FILTER (WHERE is_ready)
   INTO v_released, v_taken_back FROM moved;
@@ -69,5 +70,8 @@ BEGIN
   END IF;
   IF v_released IS NOT NULL THEN
     RETURN QUERY SELECT * FROM own.ready_rows(array_fill(p_ord, ARRAY[cardinality(v_released)]), v_released);
+    IF p_slots IS NOT NULL THEN
+      RETURN QUERY SELECT * FROM own.start_released(p_ord, p_part, p_now, v_released, p_slots, p_worker_ids);
+    END IF;
   END IF;
 END $$;
