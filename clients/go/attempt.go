@@ -47,6 +47,7 @@ type Attempt struct {
 	journalCalls *journalCalls
 	durable      atomic.Pointer[durableRun]
 	isMarkedDone atomic.Bool
+	feed         feedWriter
 
 	mutex                            sync.Mutex
 	saves                            int64

@@ -167,6 +167,7 @@ type durableScope struct {
 	run          *durableRun
 	step         string
 	isMarkedDone *atomic.Bool
+	hasEmitted   *atomic.Bool
 }
 
 // durableRun is one attempt of a durable handler.
@@ -242,7 +243,10 @@ func (r *durableRun) step(ctx context.Context, name string, options []Option, wo
 	}
 	err = r.Run(ctx, name, func() error {
 		began := time.Now()
-		item := tryStep(ctx, durableScope{r, name, &atomic.Bool{}}, work, answer.Key, settings)
+		item := tryStep(ctx, durableScope{r, name, &atomic.Bool{}, &atomic.Bool{}}, work, answer.Key, settings)
+		if err := r.attempt.feed.flush(context.WithoutCancel(ctx)); err != nil {
+			return r.failedCall(ctx, err)
+		}
 		// A cancel has probably caused the error, as when a sibling in an errgroup has failed. An error at a deadline of the
 		// caller counts, or else a replay would run the step again after its compensation.
 		if failure := item.GetError(); failure != nil && !failure.HasRun && (ctx.Err() == context.Canceled || r.isStopped()) {
@@ -308,7 +312,7 @@ func (r *durableRun) runBatch(
 	return ended, err
 }
 
-// failedCall halts the attempt after a failed call about parts, which says nothing about their work.
+// failedCall halts the attempt after a failed call about parts or the feed, which says nothing about the work.
 func (r *durableRun) failedCall(ctx context.Context, err error) error {
 	if interruption := r.Interruption(ctx); interruption != nil {
 		return interruption

@@ -63,6 +63,7 @@ func (s *session) begin(task *ltspb.Task, leasedAt time.Time) {
 	toRun := runLog{send: func(line *ltspb.LogLine) { s.post(func() { s.queueLine(h, line) }) }}
 	save := func(sequence int64, value string) error { return s.save(lease, h, sequence, value) }
 	h.attempt = newAttempt(task, slog.New(replayFilter{slog.NewMultiHandler(h.log.Handler(), toRun), h}), save)
+	h.attempt.feed.send = func(first int, values []*ltspb.EmittedValue) error { return s.emit(lease, task, first, values) }
 	h.attempt.journalCalls = &journalCalls{lease, s, h}
 	h.parts = &attemptParts{
 		client: s.client, task: task, warn: h.attempt.Logger.Warn, stop: h.stop, joined: map[string]map[string]bool{},
@@ -78,6 +79,7 @@ func (s *session) begin(task *ltspb.Task, leasedAt time.Time) {
 		})
 		// The methods of the handler's error may panic too.
 		if err := recovering(func() error { end = h.perform(s.handlers[h.jobType()]); return nil }); err != nil {
+			_ = h.attempt.feed.close()
 			end = h.failed(err)
 		}
 	}()
@@ -85,6 +87,9 @@ func (s *session) begin(task *ltspb.Task, leasedAt time.Time) {
 
 func (h *heldAttempt) perform(handler Handler) *ltspb.EndTaskRequest {
 	err := handler(h.ctx, h.attempt)
+	if lost := h.attempt.feed.close(); lost != nil && (err == nil || isSleep(err)) {
+		err = fmt.Errorf("emitted values are lost: %w", lost)
+	}
 	if end := h.durableEnd(); end != nil {
 		return end
 	}

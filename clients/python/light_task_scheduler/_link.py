@@ -69,6 +69,8 @@ class Link:
         self.is_replaying = False
         #: The end that the journal of a durable job has decided, such as a sleep.
         self.ending: Json | None = None
+        #: Waits until the emitted values are stored.
+        self.flush_feed: Callable[[], None] = lambda: None
         self._stop = threading.Event()
 
     def send(self, kind: str, value: object) -> None:

@@ -56,6 +56,12 @@ class Runners:
             end = copy_context().run(self._end_of, task)
         except BaseException:
             end = {"outcome": "EXCEPTION", "message": "the error cannot be printed"}
+        try:
+            task._feed.close()
+        except Exception as error:
+            if end["outcome"] in ("SUCCESS", "SLEEPS"):
+                loss, stop = f"emitted values are lost: {error}", task._link.stop_reason
+                end = interruption(stop, loss) if stop else {"outcome": "EXCEPTION", "message": loss}
         # Threads that the runner has left behind must not write to the next run.
         task._link.emit = None
         if end["outcome"] in ("FAILED", "EXCEPTION", "LATER"):

@@ -9,6 +9,7 @@ from datetime import datetime, timezone
 from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from ._app.codec import write_typed
 from ._awaiting import is_on_event_loop
 from ._batches import run_batch
 from ._checkpoint_writer import CheckpointWriter
@@ -17,12 +18,13 @@ from ._client import Client
 from ._durations import Duration, seconds_of
 from ._ended_parts import EndedParts
 from ._errors import DoNotRetry
+from ._feed_writer import FeedWriter
 from ._link import Link
 from ._one_part import Part, batch_name, only_result
 from ._parts import Parts
 from ._step_try import current_try
 from ._transactions import Transactions
-from ._values import Json, sendable, truncated_kind
+from ._values import Json, encode, sendable, truncated_kind
 
 if TYPE_CHECKING:
     from ._durable.steps import Steps
@@ -124,7 +126,10 @@ class Task:
         self._transactions = Transactions(self._link, self.job.get("type") or "default")
         if limit := int(self.job.get("execution_timeout", 0)):
             self._link.limit_at = time.monotonic() + limit / 1000
-        self._writer = CheckpointWriter(client, self._link, self.job.get("node_group") or node["node_group"], task)
+        group = self.job.get("node_group") or node["node_group"]
+        self._writer = CheckpointWriter(client, self._link, group, task)
+        self._feed = FeedWriter(client, self._link, group, task)
+        self._link.flush_feed = self._feed.flush
         self._parts = Parts(client, self._link, task)
         self._client = client
         # Only a durable job has steps.
@@ -184,6 +189,29 @@ class Task:
                 self._writer.text = text
                 self._transactions.forget_deferred(number)
         self._writer.store()
+
+    def emit(self, value: object) -> None:
+        """Adds a value to the run's feed as JSON. All values are stored before the result of their step or run.
+
+        It waits only while 1 MiB is unsent. Raises ValueError above 64 KiB, or 16 MiB in an attempt.
+        A durable job emits only inside steps.
+        """
+        if self._add_to_feed(value):
+            self._feed.flush()
+
+    def _add_to_feed(self, value: object) -> bool:
+        """Returns whether the caller must flush."""
+        text = encode(write_typed(value, "the emitted value"))
+        if not self._steps:
+            return self._feed.add(text, "", False)
+        name, step = self._steps.journal.enclosing_step, current_try.get()
+        if not (name and step):
+            self._steps.journal.refuse(
+                "a durable job emits only inside a step, because other code runs again after each wait"
+            )
+        is_full = self._feed.add(text, name, not step.has_emitted)
+        step.has_emitted = True
+        return is_full
 
     def log(self, text: object, level: str = "INFO") -> None:
         """Adds a line to the log of the run. `level` is DEBUG, INFO, WARN or ERROR."""

@@ -4,7 +4,7 @@ import { JobClient } from '../../../services/job-client/index.ts';
 import { type Runner, TaskTracker } from '../../../services/task-tracker/index.ts';
 import { systemClock } from '../../../shared/time/clock.ts';
 import { Cluster } from '../../harness/cluster/cluster.ts';
-import { textOf } from './read-feed.ts';
+import { textOf } from '../../harness/read-feed.ts';
 
 it('a reader gets each value once and in order, although the owner is killed in the middle', async () => {
   const cluster = await Cluster.start({ trackers: 2, store: 'postgres', registry: 'postgres', partitions: 2 });

@@ -7,7 +7,7 @@ import { runOnce } from '../../../services/embedded/testing.ts';
 import type { FeedItem } from '../../../services/job-client/index.ts';
 import { durable, type Runner } from '../../../services/task-tracker/index.ts';
 import { played } from '../../kit/played.ts';
-import { feedOf, textOf } from './read-feed.ts';
+import { feedOf, textOf } from '../../harness/read-feed.ts';
 
 const job = { task_id: 'answer', node_group: 'ai' };
 
@@ -76,7 +76,9 @@ it('emit refuses what is too large or no JSON, and stores all up to the limit', 
   const { client } = await played({ workers: { ai } });
   expect(await feedOf(client, await client.submit(job))).toHaveLength(258);
   expect(errors).toEqual(
-    [/65,537 bytes: the limit is 64 KiB/, /undefined/, /has a Map/, /more than 16 MiB/].map((form) => expect.stringMatching(form)),
+    [/65,537 bytes: the limit is 64 KiB/, /undefined/, /has a Map/, /more than 16 MiB/].map((form) =>
+      expect.stringMatching(form),
+    ),
   );
 });
 

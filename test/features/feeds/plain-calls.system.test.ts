@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { Poller } from '../../harness/one-process/poller.ts';
 import { Suite } from '../../harness/one-process/suite.ts';
-import { feedOf } from './read-feed.ts';
+import { feedOf } from '../../harness/read-feed.ts';
 
 const suite = new Suite();
 beforeAll(() => suite.start('sqlite', { hasConsole: true }));

@@ -119,6 +119,7 @@ describeConformance({
     'tls',
     'submit',
     'waits',
+    'feeds',
     'slots',
     'grace',
     'mark-done',

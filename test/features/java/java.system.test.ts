@@ -47,6 +47,7 @@ const library: Library = {
     'names',
     'submit-many',
     'waits',
+    'feeds',
     'batches',
     'durable',
     'step-timeouts',

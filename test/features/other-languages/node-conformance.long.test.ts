@@ -20,6 +20,7 @@ describeConformance({
     'tls',
     'submit',
     'waits',
+    'feeds',
     'slots',
     'grace',
     'mark-done',

@@ -28,6 +28,7 @@ const abilities: Ability[] = [
   'mark-done',
   'restarts',
   'waits',
+  'feeds',
   'durable',
 ];
 
@@ -59,5 +60,6 @@ describeConformance({
     'typed',
     'durable',
     'step-timeouts',
+    'feeds',
   ],
 });

@@ -36,6 +36,7 @@ class JobContext:
         self.fencing_token, self.scheduled_time, self.period = task.fencing_token, task.scheduled_time, task.period
         self.shard, self.inputs, self.signals = task.shard, task.inputs, task.signals
         self.log, self.progress = task.log, task.progress
+        self.emit = task.emit
         self.sleep = self._sleep
         self.run_parts = self._run_parts
         self.mark_done = task.mark_done
@@ -52,6 +53,11 @@ class JobContext:
     async def asave(self, value: object) -> None:
         """Like `save`, without blocking the event loop."""
         await off_loop(lambda: self.save(value))
+
+    async def aemit(self, value: object) -> None:
+        """Like `emit`, without blocking the event loop."""
+        if self._task._add_to_feed(value):
+            await off_loop(self._task._feed.flush)
 
     def run_part[Result](self, part: Part[Result]) -> Result:
         """Runs one other job from `Job.part`, waits without a slot, and returns its result. Raises PartFailed."""

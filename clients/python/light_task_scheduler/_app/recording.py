@@ -13,6 +13,7 @@ from .._task import Task
 from .._values import Json
 
 _IDLE_METHODS = (
+    "JobService/Emit",
     "JobService/SaveCheckpoint",
     "ScheduleService/GetSchedule",
     "ScheduleService/ListAppliedGroups",

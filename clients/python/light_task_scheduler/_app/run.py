@@ -2,6 +2,7 @@
 
 import asyncio
 import time
+from collections.abc import AsyncIterator, Iterator
 from functools import partial
 from typing import Protocol, cast
 
@@ -11,6 +12,7 @@ from .._errors import LtsError
 from .._threads import off_loop
 from .._values import Json, encode
 from .codec import write_typed
+from .feed import FeedItem, FeedReader
 from .status import RunStatus, run_status
 
 
@@ -52,6 +54,21 @@ class Run[Result]:
 
     async def astatus(self) -> RunStatus:
         return await off_loop(self.status)
+
+    def feed(self, after: str | None = None) -> Iterator[FeedItem]:
+        """Yields what the run emits, in order and each item once, from its start or `after` a cursor.
+
+        The last item is its end. It also works after the run has ended, and waits through outages.
+        """
+        reader = FeedReader(self._client, self._read, after or "")
+        while not reader.has_ended:
+            yield from reader.next_page()
+
+    async def afeed(self, after: str | None = None) -> AsyncIterator[FeedItem]:
+        reader = FeedReader(self._client, self._read, after or "")
+        while not reader.has_ended:
+            for item in await off_loop(reader.next_page):
+                yield item
 
     def cancel(self) -> Json:
         try:

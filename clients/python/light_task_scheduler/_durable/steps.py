@@ -70,6 +70,10 @@ class Steps:
 
     def record(self, name: str, report: Json, began_at: float) -> Json:
         """Returns the answer to the end of a try, with its result."""
+        try:
+            self.link.flush_feed()
+        except Exception as error:
+            self.journal.fail(error)
         failure = report.get("error")
         if failure and failure.get("outcome") != "SLEEPS":
             self.link.log(f"step {name}: {failure['error']['message']}", "WARN")

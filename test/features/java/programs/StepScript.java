@@ -67,6 +67,11 @@ public record StepScript(JobContext job, List<EndedParts> kept) {
           case "signal" -> outputOf(job.waitFor(operation.name, length, operation.names));
           case "message" -> outputOf(job.receive(operation.name, length, operation.names));
           case "part" -> List.of(job.runPart(TestProgram.partDoing(operation.name, operation.text), String.class));
+          case "emit" -> {
+            var emitter = job.emitter();
+            java.util.concurrent.CompletableFuture.runAsync(() -> emitter.accept(operation.text)).join();
+            yield List.<String>of();
+          }
           case "parts" -> List.of(runParts(operation));
           case "failed" -> List.of(kept.getLast().failed() + " failed");
           case "try" -> attempt(operation);

@@ -157,6 +157,8 @@ public class TestProgram {
         yield done(job, period.from().toEpochMilli() + " " + period.until().toEpochMilli() + " " + period.date());
       }
       case "batches" -> done(job, runBatches(job, action.text.lines().toList()));
+      case "emit" -> emit(job, action);
+      case "read" -> done(job, readFeed(job, action.text.split(" ", -1)));
       case "call" -> done(job, callPart(job, action));
       case "keyed" -> done(job, runKeyed(job, action));
       case "follow" -> done(job, follow(job, action));
@@ -294,6 +296,26 @@ public class TestProgram {
     } catch (LtsException error) {
       return error.reason();
     }
+  }
+
+  static Object emit(JobContext job, Action action) throws InterruptedException {
+    for (int number = 0; number < action.count; number++) job.emit(number + " " + action.text);
+    var result = hold(job);
+    job.emit("last");
+    return result;
+  }
+
+  static String readFeed(JobContext job, String[] place) {
+    note("tick", job);
+    var texts = new ArrayList<String>();
+    for (var item : workerClient.run(place[0]).feed(place[1])) {
+      texts.add(switch (item.kind()) {
+        case VALUE -> item.value(String.class);
+        case BEGIN -> "begin " + item.attempt();
+        case END -> "end " + item.state();
+      });
+    }
+    return String.join(",", texts);
   }
 
   static Object waitForMany(JobContext job, int count) throws Exception {

@@ -16,6 +16,7 @@ export type Ability =
   | 'batches'
   | 'submit-many'
   | 'waits'
+  | 'feeds'
   /** Has typed jobs, whose payload the library reads. */
   | 'typed'
   /** Has the job type `steps` of `step-script.ts`. */

@@ -16,6 +16,7 @@ import { jobType } from '../../../../services/task-tracker/job-type.ts';
 import type { LtsError } from '../../../../shared/errors/lts-error.ts';
 import { systemClock } from '../../../../shared/time/clock.ts';
 import { cutText } from '../../../kit/real-names.ts';
+import { textOf } from '../../read-feed.ts';
 import { ScriptRun } from './node-steps.ts';
 
 type Options = {
@@ -118,6 +119,13 @@ async function follow(context: RunnerContext, { text: instance_id, count }: Acti
   }
 }
 
+async function readFeed(context: RunnerContext, { text }: Action): Promise<string> {
+  const [client, [instance_id = '', after]] = [new JobClient(clientOptions), text.split(' ')];
+  note('tick', context);
+  const items = await Array.fromAsync(client.followFeed({ instance_id }, { after })).finally(() => client.close());
+  return items.map((item) => (item.kind === 'value' ? item.value : textOf(item))).join();
+}
+
 async function submitOverrides({ runParts }: RunnerContext): Promise<string> {
   const client = new JobClient(clientOptions);
   const throws = { do: 'throw', text: 'down', count: 1 };
@@ -170,6 +178,13 @@ const actions: Record<string, (context: RunnerContext, action: Action) => unknow
   period: ({ period }) => `${period?.from.getTime()} ${period?.until.getTime()} ${period?.date}`,
   cut: () => cutText,
   follow,
+  emit: async (context, action) => {
+    for (let number = 0; number < action.count; number++) await context.emit(`${number} ${action.text}`);
+    const result = await actions['hold']?.(context, action);
+    await context.emit('last');
+    return result;
+  },
+  read: readFeed,
   call: callPart,
   overrides: submitOverrides,
   edit: (_, action) => editType(action),

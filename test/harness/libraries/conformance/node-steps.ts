@@ -63,6 +63,9 @@ export class ScriptRun {
         return this.#try(operation);
       case 'parallel':
         return (await Promise.all(operation.ops.map((each) => this.#perform(each)))).flat();
+      case 'emit':
+        await this.#context.emit(operation.text);
+        return [];
       case 'log':
         log.info(operation.text);
         return [];

@@ -82,6 +82,36 @@ func follow(ctx context.Context, job *lts.Job[action]) (result string, err error
 	return result, err
 }
 
+func emit(ctx context.Context, job *lts.Job[action]) (string, error) {
+	for number := range job.Payload.Count {
+		if err := job.Emit(ctx, fmt.Sprintf("%d %s", number, job.Payload.Text)); err != nil {
+			return "", err
+		}
+	}
+	result, err := obey(ctx, &lts.Job[action]{Payload: action{Do: "hold"}, Attempt: job.Attempt})
+	return result, errors.Join(err, job.Emit(ctx, "last"))
+}
+
+func readFeed(ctx context.Context, job *lts.Job[action]) (string, error) {
+	id, after, _ := strings.Cut(job.Payload.Text, " ")
+	note("tick", job.Attempt)
+	var texts []string
+	for item, err := range client.Feed(ctx, lts.Run{ID: id}, after) {
+		if err != nil {
+			return "", err
+		}
+		text := fmt.Sprint(item.Kind, " ", item.Attempt)
+		switch item.Kind {
+		case lts.FeedValue:
+			check(item.Decode(&text))
+		case lts.FeedEnd:
+			text = "end " + string(item.State)
+		}
+		texts = append(texts, text)
+	}
+	return strings.Join(texts, ","), nil
+}
+
 func waitForMany(ctx context.Context, job *lts.Job[action]) (string, error) {
 	idle := options.Group + "-idle"
 	var submits, waits sync.WaitGroup
@@ -226,6 +256,10 @@ func obey(ctx context.Context, job *lts.Job[action]) (string, error) {
 			write(fmt.Sprintf("%d %s", number, text))
 		}
 		job.Progress(0.5, "")
+	case "emit":
+		return emit(ctx, job)
+	case "read":
+		return readFeed(ctx, job)
 	case "call":
 		return callPart(ctx, job)
 	case "keyed":

@@ -15,7 +15,8 @@ from datetime import timedelta
 from typing import Any, NoReturn
 
 from light_task_scheduler import (
-    App, BatchFailed, Client, DoNotRetry, LtsError, PartFailed, RetryLater, Sleep, Stopped, Task, current_job,
+    App, BatchFailed, Client, DoNotRetry, FeedItem, LtsError, PartFailed, RetryLater, Sleep, Stopped, Task,
+    current_job,
 )
 from program_steps import add_steps_job
 
@@ -167,6 +168,26 @@ def follow(task: Task, action: Any) -> str:
         return error.reason
 
 
+def emit(task: Task, action: Any) -> object:
+    for number in range(action["count"]):
+        task.emit(f"{number} {action['text']}")
+    result = hold(task, task.sleep)
+    task.emit("last")
+    return result
+
+
+def read(task: Task, action: Any) -> str:
+    run_id, after = action["text"].split(" ")
+    run = App(client, options["group"]).job("obey")(obey).run(run_id)
+    note("tick", task)
+
+    async def collect() -> list[FeedItem]:
+        return [item async for item in run.afeed(after)]
+
+    items = asyncio.run(collect()) if after else run.feed()
+    return ",".join(item.value or f"{item.kind} {item.state or item.attempt}" for item in items)
+
+
 actions: dict[str, Callable[[Task, Any], object]] = {
     "return": lambda task, action: action.get("text"),
     "throw": lambda task, action: throw(ValueError(action["text"] * action["count"])),
@@ -188,6 +209,8 @@ actions: dict[str, Callable[[Task, Any], object]] = {
     "signals": lambda task, action: ",".join(task.signals[name] for name in action["text"].split("\n")),
     "batches": batches,
     "keyed": keyed,
+    "emit": emit,
+    "read": read,
     "call": call,
     "overrides": overrides,
     "edit": edit,

@@ -76,6 +76,8 @@ func (r scriptRun) perform(ctx context.Context, op operation) ([]string, error) 
 		return []string{got.Name + "=" + got.Value}, err
 	case "failed":
 		return []string{fmt.Sprint(r.kept.Failed(), " failed")}, nil
+	case "emit":
+		return nil, r.Emit(ctx, op.Text)
 	case "part":
 		var result string
 		err := r.RunPart(ctx, lts.Define[action](options.Group, "obey").Part(op.Name, action{Do: op.Text, Text: "41"}), &result)

@@ -46,7 +46,7 @@ class Script:
             raise ValueError("outside")
         if operation["op"] == "failed":
             return [f"{self.kept.failed} failed"]
-        self.run.log(operation["text"])
+        (self.run.emit if operation["op"] == "emit" else self.run.log)(operation["text"])
         return []
 
 
@@ -139,6 +139,9 @@ class AsyncScript(Script):
         if kind in ("signal", "message"):
             wait = run.await_for if kind == "signal" else run.areceive
             return wait_output(await wait(op["name"], op["names"], op["ms"] / 1000))
+        if kind == "emit":
+            await run.aemit(op["text"])
+            return []
         if kind == "part":
             return [await run.arun_part(part_of(op, run.job["node_group"]))]
         if kind == "parts":

@@ -22,7 +22,7 @@ export interface StepOperation {
   refuses?: boolean;
   /** The step goes on only when the file EFFECTS.TASK_ID exists. When it is asked to stop, it throws. */
   holds?: boolean;
-  /** The step performs these operations. Any but `failed` is a mistake. */
+  /** The step performs these operations. Any but `failed` and `emit` is a mistake. */
   ops?: Operation[];
   /** The step has the option `undoes`. */
   undoes?: boolean;
@@ -54,5 +54,7 @@ export type Operation =
   | { op: 'parallel'; ops: Operation[] }
   /** Writes the text to the log of the run. */
   | { op: 'log'; text: string }
+  /** [feeds] Emits the text. */
+  | { op: 'emit'; text: string }
   /** Throws the ordinary error "outside". */
   | { op: 'throw' };

@@ -72,6 +72,9 @@
  *     follow   [waits] notes one `tick`, and makes a handle for the run of GROUP-idle whose id is `text`. With `count` 1 it reads the
  *              run's status and returns the id in it, and with 2 it cancels the run and returns "true"; otherwise it waits for the
  *              run and returns its result. It returns the reason of an error of the library
+ *     emit     [feeds] emits `count` texts "NUMBER TEXT", from 0, goes on as `hold`, and then emits "last"
+ *     read     [feeds, waits] notes one `tick`, and follows a feed. `text` is "RUN_ID CURSOR". It returns the items, joined by
+ *              commas: a value as its text, "begin ATTEMPT" and "end STATE"
  *     period   [periods] returns "FROM UNTIL DATE" of its data period, the first two in milliseconds
  *
  * After each case, `Stage.judge` checks four rules: green only after the work, no two attempts at once, a finished result
@@ -83,6 +86,7 @@ import { aheadCases } from './ahead-cases.ts';
 import type { Case, Library } from './case.ts';
 import { durableCases } from './durable-cases.ts';
 import { faultCases } from './fault-cases.ts';
+import { feedCases } from './feed-cases.ts';
 import { followCases } from './follow-cases.ts';
 import { nameCases } from './name-cases.ts';
 import { partCases } from './part-cases.ts';
@@ -107,6 +111,7 @@ const allCases = [
   ...partCases,
   ...nameCases,
   ...followCases,
+  ...feedCases,
   ...durableCases,
 ];
 

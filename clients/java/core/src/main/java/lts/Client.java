@@ -324,6 +324,12 @@ public final class Client implements AutoCloseable {
     return client.call(AdminServiceGrpc.getGetInstanceMethod(), request.build()).getInstance();
   }
 
+  /** Waits for the next items of a feed, on the connections of the waits. */
+  ReadFeedResponse readFeed(ReadFeedRequest.Builder request) {
+    var client = new Client(gateways.waits().gateways, workers, codec, namespace, hooks, timeoutMs, clock);
+    return client.call(JobServiceGrpc.getReadFeedMethod(), request.setWait(Math.min(10_000, timeoutMs / 3)).build());
+  }
+
   private GetInstanceRequest.Builder nameOf(String id) {
     return gateways.storedJobs.getOrDefault(id, GetInstanceRequest.getDefaultInstance()).toBuilder().setInstanceId(id);
   }

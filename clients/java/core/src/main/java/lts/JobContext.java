@@ -57,6 +57,7 @@ public final class JobContext {
 
   final HeldAttempt attempt;
   final Checkpoints checkpoints;
+  final FeedWriter feed;
   private final Codec codec;
   private final Clock clock;
   private final Consumer<LogLine> logs;
@@ -68,6 +69,7 @@ public final class JobContext {
     this.clock = clock;
     this.logs = logs;
     checkpoints = new Checkpoints(attempt, store);
+    feed = new FeedWriter(attempt);
   }
 
   /** The attempt whose runner has this thread. */
@@ -433,6 +435,27 @@ public final class JobContext {
       // A retry would repeat the work before the save, and fail in the same way.
       throw new DoNotRetry(error.getMessage());
     }
+  }
+
+  /**
+   * Adds a value to the run's feed as JSON, which clients read with {@link Run#feed(String)}. All values are stored before the result
+   * of their step or run. It waits only while 1 MiB is unsent. A value may have 64 KiB, and an attempt 16 MiB. A durable runner emits
+   * only on the thread of a step.
+   */
+  public void emit(Object value) {
+    emitter().accept(value);
+  }
+
+  /** Returns {@link #emit} for the callbacks of other threads. In a durable runner, call it inside the step. */
+  public Consumer<Object> emitter() {
+    var step = currentTry().orElse(null);
+    if (durable != null && step == null)
+      throw durable.refuse("a durable runner emits only inside a step; for another thread, call job.emitter() in the step");
+    return value -> {
+      if (step != null && step.hasEnded())
+        throw new IllegalStateException("cannot emit: step " + step.name + " has ended; wait for the thread that emits");
+      feed.add(ValidText.mended(mapper().write(value, "the emitted value")), step);
+    };
   }
 
   /** Adds a line to the log of the run. It never blocks. */

@@ -34,6 +34,15 @@ final class Outcomes {
 
   static EndTaskRequest.Builder perform(Runner runner, JobContext job) {
     var outcome = call(runner, job);
+    try {
+      job.feed.close();
+    } catch (RuntimeException error) {
+      if (outcome.getOutcome() == ATTEMPT_OUTCOME_SUCCESS || outcome.getOutcome() == ATTEMPT_OUTCOME_SLEEPS) {
+        outcome = of(ATTEMPT_OUTCOME_EXCEPTION, "emitted values are lost: " + error.getMessage());
+        job.isDone = false;
+        job.hasReturned = false;
+      }
+    }
     return job.durable == null ? unlessUnread(outcome, job) : job.durable.outcomeOr(outcome);
   }
 

@@ -1,6 +1,7 @@
 package lts;
 
 import java.time.Duration;
+import java.util.Objects;
 import lts.proto.*;
 
 /** The handle of a run, from {@link Client#run(String)}. It holds only the id, so each method asks the scheduler. */
@@ -43,6 +44,21 @@ public final class Run {
   public <R> R result(Class<R> type, Duration timeout) {
     var text = client.await(id, timeout).getMessage();
     return new Json(client.codec, true).readResult(text, type, "the result of run " + id);
+  }
+
+  /** Returns the feed from its start. */
+  public Iterable<FeedItem> feed() {
+    return feed(null);
+  }
+
+  /**
+   * Returns what the run emits, in order and each item once. The last item is its end. It also works after the run has ended, and waits
+   * through outages until its thread is interrupted.
+   *
+   * @param after the cursor of the last item that you have, or null
+   */
+  public Iterable<FeedItem> feed(String after) {
+    return () -> new FeedReader(client, id, Objects.requireNonNullElse(after, ""));
   }
 
   /** Cancels the run with its parts, and interrupts its runner. Returns false if it had already ended. */

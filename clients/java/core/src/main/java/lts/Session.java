@@ -271,6 +271,7 @@ final class Session {
     var job = new JobContext(attempt, client.codec, client.clock, save -> client.call(JobServiceGrpc.getSaveCheckpointMethod(), save),
         line -> logs.add(attempt, line));
     job.newBatches = () -> new Batches(client, attempt, job::warn, () -> onWait(attempt));
+    job.feed.server = values -> client.call(JobServiceGrpc.getEmitMethod(), values);
     job.newJournal = () -> new Journal(client, attempt, settings.poll().getNodeId());
     executor.execute(() -> {
       try {

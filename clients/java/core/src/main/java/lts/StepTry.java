@@ -19,6 +19,8 @@ final class StepTry {
   final String name;
   /** Whether the step has called {@link JobContext#markDone}. */
   boolean isMarkedDone;
+  /** Whether it has emitted a value. The FeedWriter guards it. */
+  boolean hasEmitted;
   volatile long timedOutAt;
   private final JobContext job;
   private final Journal journal;
@@ -50,6 +52,7 @@ final class StepTry {
     timer.cancel(false);
     var item = StepItem.newBuilder().setName(name).setDuration(Time.now() - beganAt);
     var isLate = end();
+    flushFeed();
     if (error == null && (isMarkedDone || job.isMarkedDone && !isLate)) return withResult(item, result, type);
     journal.throwIfStopped();
     if (isLate) return item.setError(options.newFailure().setError(DurableStepError.newBuilder().setCode("STEP_TIMEOUT")
@@ -62,6 +65,19 @@ final class StepTry {
 
   long timeoutMs() {
     return options.timeoutMs;
+  }
+
+  synchronized boolean hasEnded() {
+    return hasEnded;
+  }
+
+  private void flushFeed() {
+    try {
+      job.feed.flush();
+    } catch (RuntimeException error) {
+      journal.throwIfStopped();
+      throw journal.halt(ATTEMPT_OUTCOME_EXCEPTION, "emitted values are lost: " + error.getMessage());
+    }
   }
 
   synchronized void throwIfTimedOut() {

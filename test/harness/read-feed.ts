@@ -1,4 +1,4 @@
-import type { FeedItem, JobClient, RunName } from '../../../services/job-client/index.ts';
+import type { FeedItem, JobClient, RunName } from '../../services/job-client/index.ts';
 
 /** Returns an item as a short text, such as `begin 1 llm`, `llm: "a"` or `end SUCCEEDED`. */
 export function textOf(item: FeedItem): string {
