@@ -34,3 +34,10 @@ export function feedItemOf({ kind, cursor, attempt, step, json, state }: FeedIte
   if (kind === 'FEED_ITEM_KIND_BEGIN') return { kind: 'begin', cursor, attempt, step };
   return { kind: 'value', cursor, attempt, step, value: JSON.parse(json) };
 }
+
+/** Returns the JSON of `feedItemOf` on one line. The value keeps its text, so that large numbers stay exact. */
+export function jsonOfItem(item: FeedItem__Output): string {
+  if (item.kind !== 'FEED_ITEM_KIND_VALUE') return JSON.stringify(feedItemOf(item));
+  const head = JSON.stringify({ kind: 'value', cursor: item.cursor, attempt: item.attempt, step: item.step });
+  return `${head.slice(0, -1)},"value":${item.json.replaceAll(/[\r\n]/g, ' ')}}`;
+}

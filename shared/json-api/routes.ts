@@ -7,6 +7,7 @@ import type { Logger } from '../log/logger.ts';
 import type { Clock } from '../time/clock.ts';
 import { afterPause } from '../time/process-pause.ts';
 import { toFailure } from './failure.ts';
+import { feedEvents } from './feed-events.ts';
 import { unaryMethods } from './methods.ts';
 import { parseRequest } from './parse-request.ts';
 
@@ -33,7 +34,8 @@ export const limited: MiddlewareHandler = (context, next) =>
 
 /**
  * Serves every unary method of the contract over HTTP, in the unary form of the Connect protocol: `POST
- * /lts.v1.JobService/SubmitJob` with JSON or protobuf. `send` makes the call, and returns the bytes of the response.
+ * /lts.v1.JobService/SubmitJob` with JSON or protobuf. `send` makes the call, and returns the bytes of the response. It
+ * also serves feeds as server-sent events.
  */
 export function unaryRoutes(send: (call: HttpCall, context: Context) => Promise<Buffer>, clock?: Clock): Hono {
   const app = new Hono();
@@ -56,6 +58,7 @@ export function unaryRoutes(send: (call: HttpCall, context: Context) => Promise<
     if (isJson) return context.json(method.decode(response));
     return context.body(new Uint8Array(response), 200, { 'content-type': 'application/proto' });
   });
+  app.get('/runs/:id/feed', (context) => feedEvents(context, (call) => send(call, context)));
   return app;
 }
 

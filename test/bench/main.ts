@@ -13,6 +13,7 @@ import { compare } from './scenarios/compare.ts';
 import { consoleCosts } from './scenarios/console.ts';
 import { disk } from './scenarios/disk.ts';
 import { failover } from './scenarios/failover.ts';
+import { feeds } from './scenarios/feeds.ts';
 import { growth } from './scenarios/growth.ts';
 import { groups } from './scenarios/groups.ts';
 import { embeddedStart } from './scenarios/embedded-start.ts';
@@ -68,6 +69,7 @@ const scenarios: Record<ScenarioName, (options: Options) => Promise<Report>> = {
   embedded: embeddedStart,
   durable: durableSteps,
   'python-durable': durableSteps,
+  feeds,
 };
 
 /** Installs the servers of other job systems, which no test needs. */

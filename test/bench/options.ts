@@ -11,6 +11,7 @@ export const usage = `npm run bench -- --scenario NAME [options]
                     backlog: how fast a worker drains a queue; workers: 500 workers of two slots, and two of 500;
                     imports: how long the libraries take to load; embedded: start time and idle memory of Scheduler.start;
                     durable: durable steps, on PostgreSQL beside DBOS; python-durable: the same in Python;
+                    feeds: delay and rate of emitted values, on PostgreSQL beside the streams of DBOS;
                     throughput: all jobs as fast as they go; latency: one at a time, idle in between;
                     groups: how long a free slot waits, with many groups and with one, and what limit keys cost;
                     failover: how long groups pause when an owner is killed or leaves, and when the store is away;
@@ -102,6 +103,7 @@ export const scenarioNames = [
   'embedded',
   'durable',
   'python-durable',
+  'feeds',
 ] as const;
 export type ScenarioName = (typeof scenarioNames)[number];
 
@@ -221,6 +223,7 @@ const usualJobs = {
   embedded: 0,
   durable: 0,
   'python-durable': 0,
+  feeds: 0,
 } as const;
 const comparedScenarios: readonly ScenarioName[] = [
   'throughput',

@@ -6,6 +6,7 @@ import {
   cancelOptions,
   eraseOptions,
   listJobsOptions,
+  feedOptions,
   logsOptions,
   retryOptions,
   runNowOptions,
@@ -156,6 +157,15 @@ export const jobCommands: CommandSet = {
       examples: ['lts job logs --task-id hello --group demo --follow'],
       exits: ['notFound'],
       handler: async () => (await import('./show-logs.ts')).showLogs,
+    }),
+    command({
+      path: ['job', 'feed'],
+      description: 'Prints the values that the runner of a job emits, until the job has ended.',
+      arguments: [instanceId],
+      options: feedOptions,
+      examples: ['lts job feed --task-id hello --group demo'],
+      exits: ['notFound'],
+      handler: async () => (await import('./show-feed.ts')).showFeed,
     }),
     command({
       path: ['job', 'explain'],

@@ -181,6 +181,11 @@ export const logsOptions = {
   },
 } as const;
 
+export const feedOptions = {
+  ...runOptions,
+  after: { schema: verbatim({ max: 128 }), description: 'Only the items after this cursor, which -o json prints.' },
+} as const;
+
 export const signalOptions = {
   ...runOptions,
   value: { schema: verbatim({ max: 65_536 }), description: 'Value of the signal, such as JSON. At most 64 KiB.' },

@@ -3,6 +3,7 @@ import { useEffect } from 'preact/hooks';
 import { formatFullTime, formatType } from '../format.ts';
 import { Fact } from '../components/fact.tsx';
 import { Loaded } from '../components/loaded.tsx';
+import { Feed } from '../components/feed.tsx';
 import { Log } from '../components/log.tsx';
 import { JobDetails } from '../components/job-details.tsx';
 import { isLive, PeriodTag, RunTable } from '../components/run-table.tsx';
@@ -86,13 +87,20 @@ function RunDetails({ run }: { run: RunData }): JSX.Element {
       </Loaded>
       <RunState run={run} />
       {mayHaveParts && <Parts id={id} sharding={job.sharding} total={run.parts} />}
-      {!isWorkflow &&
-        !run.erased &&
-        num(run.attempt) > 0 &&
-        denialReason('AdminService/ListLogs', job.node_group) === undefined && (
-          <Log key={id} id={id} attempts={num(run.attempt)} isLive={isLive(run)} />
-        )}
+      {!isWorkflow && !run.erased && num(run.attempt) > 0 && <FeedAndLog key={id} run={run} />}
       <JobDetails job={job} run={run} />
+    </>
+  );
+}
+
+function FeedAndLog({ run }: { run: RunData }): JSX.Element {
+  const [id, group] = [run.instance_id ?? '', run.job?.node_group ?? ''];
+  return (
+    <>
+      {denialReason('JobService/ReadFeed', group) === undefined && <Feed id={id} group={group} />}
+      {denialReason('AdminService/ListLogs', group) === undefined && (
+        <Log id={id} attempts={num(run.attempt)} isLive={isLive(run)} />
+      )}
     </>
   );
 }

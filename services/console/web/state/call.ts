@@ -20,17 +20,22 @@ export class CallError extends Error {
 }
 
 /** Calls the cluster. Rejects with a CallError. */
-export async function call<M extends Method>(method: M, request: Request<M>): Promise<Response<M>> {
-  const answer = await send('POST', `lts.v1.${method}`, narrowRequest(method, request));
+export async function call<M extends Method>(
+  method: M,
+  request: Request<M>,
+  signal?: AbortSignal,
+): Promise<Response<M>> {
+  const answer = await send('POST', `lts.v1.${method}`, narrowRequest(method, request), signal);
   return narrowAnswer(method, request, answer) as Response<M>;
 }
 
 /** Sends a request to the console and returns the JSON of its answer. */
-export async function send(method: string, path: string, body?: unknown): Promise<unknown> {
+export async function send(method: string, path: string, body?: unknown, signal?: AbortSignal): Promise<unknown> {
   let response: globalThis.Response;
   try {
     response = await fetch(path, {
       method,
+      signal: signal ?? null,
       headers: body === undefined ? {} : { 'content-type': 'application/json' },
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
     });

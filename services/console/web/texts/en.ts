@@ -285,6 +285,8 @@ export const en = {
   level: 'Level',
   wrap: 'Wrap lines',
   download: 'Download',
+  feed: 'Feed',
+  feedHint: 'What the runner has emitted in the last try of each step. lts job feed prints all of it.',
   noLineYet: 'The runner has not logged anything yet.',
   noLines: 'The runner logged nothing, or its lines are older than the retention.',
   droppedLines: (count: string): string =>

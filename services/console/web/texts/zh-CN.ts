@@ -277,6 +277,8 @@ export const zhCN = {
   level: '级别',
   wrap: '自动换行',
   download: '下载',
+  feed: '实时输出',
+  feedHint: '这里显示每个步骤最近一次尝试的输出。lts job feed 可以打印全部内容。',
   noLineYet: '还没有日志。',
   noLines: '没有日志，或日志已超过保留期限。',
   droppedLines: (count) => `到此为止已丢弃 ${count} 行。日志只保留最早和最新的行。`,
