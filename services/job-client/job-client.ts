@@ -328,9 +328,9 @@ export class JobClient {
    * Yields what a run emits, in order and each item once, from its start or `after` a cursor. The last item is its end.
    * It also works after the run has ended, and waits through a failover. `Value` is not checked.
    */
-  async *followFeed<Value = unknown>(run: RunName, options: FollowFeedOptions = {}): AsyncGenerator<FeedItem<Value>> {
+  followFeed<Value = unknown>(run: RunName, options: FollowFeedOptions = {}): AsyncGenerator<FeedItem<Value>> {
     const signal = AbortSignal.any([this.#closing.signal, ...(options.signal ? [options.signal] : [])]);
-    yield* followFeed(this.#open, run, options.after ?? '', signal) as AsyncGenerator<FeedItem<Value>>;
+    return followFeed(this.#open, run, options.after ?? '', signal) as AsyncGenerator<FeedItem<Value>>;
   }
 
   /** Says why a run or schedule waits, as `lts job explain` does. */

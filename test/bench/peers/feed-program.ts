@@ -21,8 +21,8 @@ export interface FeedFigures {
   faults: number;
 }
 
-/** The number of a value, and the time at which it was emitted. */
-type Value = [number, number];
+/** A short text like a token: its number, a blank, and the time of its emit in microseconds. */
+type Value = string;
 type Plan = FeedLoad & { startAt: number };
 
 interface Dbos {
@@ -40,7 +40,7 @@ interface Dbos {
 
 interface System {
   start(plan: Plan): Promise<string>;
-  follow(id: string): AsyncIterable<Value>;
+  follow(id: string, take: (value: Value) => void): Promise<void>;
 }
 
 /** Time for the runs and their readers to begin, before the first value. */
@@ -51,7 +51,7 @@ async function emitAll({ startAt, perSecond, ms, maxValues }: Plan, emit: (value
   for (let n = 0; n < maxValues && machineNow() < startAt + ms; n++) {
     const earlyMs = from + (perSecond && (n * 1_000) / perSecond) - machineNow();
     if (earlyMs > 0) await setTimeout(earlyMs);
-    await emit([n, machineNow()]);
+    await emit(`${n} ${Math.round(1_000 * machineNow())}`);
   }
 }
 
@@ -67,7 +67,9 @@ async function onDbos(url: string): Promise<System> {
   await dbos.launch();
   return {
     start: async (plan) => (await dbos.startWorkflow(workflow)(plan)).workflowID,
-    follow: (id) => dbos.readStream(id, 'feed'),
+    follow: async (id, take) => {
+      for await (const value of dbos.readStream(id, 'feed')) take(value);
+    },
   };
 }
 
@@ -81,8 +83,8 @@ async function onTracker(address: string, isWriter: boolean): Promise<System> {
   return {
     start: async (plan) =>
       (await client.submit({ task_id: randomUUID(), node_group: 'bench', payload: JSON.stringify(plan) })).instance_id,
-    async *follow(instance_id) {
-      for await (const item of client.followFeed<Value>({ instance_id })) if (item.kind === 'value') yield item.value;
+    follow: async (instance_id, take) => {
+      for await (const item of client.followFeed<Value>({ instance_id })) if (item.kind === 'value') take(item.value);
     },
   };
 }
@@ -90,13 +92,15 @@ async function onTracker(address: string, isWriter: boolean): Promise<System> {
 async function read(system: System, ids: readonly string[]): Promise<FeedFigures> {
   const delays: number[] = [];
   let [first, last, faults] = [Infinity, 0, 0];
-  const follow = async (id: string): Promise<void> => {
+  const follow = (id: string): Promise<void> => {
     let next = 0;
-    for await (const [n, at] of system.follow(id)) {
+    return system.follow(id, (value) => {
+      const blank = value.indexOf(' ');
+      const at = Number(value.slice(blank + 1)) / 1_000;
       [first, last] = [Math.min(first, at), machineNow()];
       delays.push(last - at);
-      if (n !== next++) faults++;
-    }
+      if (Number(value.slice(0, blank)) !== next++) faults++;
+    });
   };
   await Promise.all(ids.map(follow));
   return { medianMs: median(delays), perSecond: (1_000 * delays.length) / (last - first), faults };

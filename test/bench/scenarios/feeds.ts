@@ -13,7 +13,7 @@ import type { FeedFigures, FeedLoad } from '../peers/feed-program.ts';
 import { type Report, table } from '../report.ts';
 import { whole } from './numbers.ts';
 
-const warmUp: FeedLoad = { runs: 100, perSecond: 200, ms: 3_000, maxValues: 600 };
+const warmUp: FeedLoad = { runs: 100, perSecond: 200, ms: 8_000, maxValues: 1_600 };
 const loads: FeedLoad[] = [
   { runs: 1, perSecond: 200, ms: 5_000, maxValues: 1_000 },
   { runs: 100, perSecond: 200, ms: 5_000, maxValues: 1_000 },
