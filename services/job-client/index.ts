@@ -20,7 +20,16 @@ export {
   type SubmittedTypedJob,
 } from './job-client.ts';
 export type { JobClientOptions } from './options.ts';
-export type { JobCancel, JobFilter, JobName, JobRetry, RunErasure, RunName, RunRetry } from './jobs/check-requests.ts';
+export type {
+  JobCancel,
+  JobFilter,
+  JobName,
+  JobRetry,
+  RunCancel,
+  RunErasure,
+  RunName,
+  RunRetry,
+} from './jobs/check-requests.ts';
 export type { MessageOptions } from './jobs/messages.ts';
 export type { Attempt, Explanation, GroupCounts } from './jobs/read-runs.ts';
 export type { FeedBeginItem, FeedEndItem, FeedItem, FeedValueItem } from '../../shared/feed/feed-item.ts';

@@ -29,7 +29,7 @@ import type { FeedItem } from '../../shared/feed/feed-item.ts';
 import { followFeed, type FollowFeedOptions } from './feeds/follow-feed.ts';
 import { cancelMatching, cancelRun, eraseRuns, retryRuns } from './jobs/change-runs.ts';
 import { checkJobFilter, checkJobName, isCancelFilter } from './jobs/check-requests.ts';
-import type { JobCancel, JobFilter, RunErasure, RunName, RunRetry } from './jobs/check-requests.ts';
+import type { JobCancel, JobFilter, RunCancel, RunErasure, RunName, RunRetry } from './jobs/check-requests.ts';
 import { followLogs, type FollowLogsOptions, type LogLine, readLogs } from './jobs/read-logs.ts';
 import {
   type Attempt,
@@ -257,10 +257,10 @@ export class JobClient {
   /**
    * Cancels a job by `instance_id`, or by `node_group` with `request_id` or `task_id`. The outcome is STORED_LOCALLY if
    * the job is still in this FailStore; finding it there needs `node_group`. With a filter of `list`, it cancels all
-   * live jobs of the group that match, and `instance_count` may be 0. Throws LtsError: INSTANCE_NOT_FOUND,
-   * INVALID_ARGUMENT, NO_TRACKER.
+   * live jobs of the group that match, and `instance_count` may be 0. With `skip_handlers`, no `onCancel` runs.
+   * Throws LtsError: INSTANCE_NOT_FOUND, INVALID_ARGUMENT, NO_TRACKER.
    */
-  async cancel(request: RunName | JobCancel): Promise<CancelledJobs> {
+  async cancel(request: RunCancel | JobCancel): Promise<CancelledJobs> {
     if (isCancelFilter(request)) return cancelMatching(this.#open, request);
     // The id of a duplicate cancels nothing, because the run that absorbed it is another submitter's.
     return followingSubmit(this.#open, request, () => cancelRun(this.#open, request));

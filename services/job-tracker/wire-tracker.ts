@@ -5,6 +5,7 @@ import { OwnedGroups } from './core/queue/owned-groups.ts';
 import { StoreClock } from './core/queue/store-clock.ts';
 import { type Core, wireCore } from './core/wire.ts';
 import { type DefinitionParts, wireDefinitions } from './features/definitions/wire.ts';
+import { AnnouncedHandlers } from './features/failure-handlers/announced-handlers.ts';
 import { FailureHandlers } from './features/failure-handlers/failure-handlers.ts';
 import { FeedTails } from './features/feeds/feed-tails.ts';
 import { FeedIntake } from './features/feeds/take-values.ts';
@@ -19,6 +20,7 @@ import type { TrackerLife, TrackerPorts } from './tracker-ports.ts';
 /** The features that have only one component with state. */
 interface SingleParts {
   signalRelay: SignalRelay;
+  announcedHandlers: AnnouncedHandlers;
   failureHandlers: FailureHandlers;
   pastReruns: PastReruns;
   feedTails: FeedTails;
@@ -51,15 +53,18 @@ export function wireTracker(ports: TrackerPorts, life: TrackerLife): TrackerDeps
     workerJoined: () => schedules.workerStarts.check(),
     workerLeft: (worker, isGraceful) => operations.problems.workerLeft(worker, isGraceful),
     attemptEnded: (execution, isRetried) => operations.problems.attemptEnded(execution, isRetried),
+    announcedHandlers: () => announcedHandlers,
     sendToOwner: (change) => single.signalRelay.send(change),
   });
   const schedules: Schedules = wireSchedules(core, ports, (follower) => operations.problems.followerMissed(follower));
   const feedTails = new FeedTails(clock);
+  const announcedHandlers: AnnouncedHandlers = new AnnouncedHandlers(core);
   const single: SingleParts = {
     feedTails,
     feedIntake: new FeedIntake({ ...core, feedTails }),
     signalRelay: new SignalRelay(core, log),
-    failureHandlers: new FailureHandlers(core),
+    announcedHandlers,
+    failureHandlers: new FailureHandlers({ ...core, announcedHandlers }),
     pastReruns: new PastReruns(store),
   };
   const lower = { ...cluster, ...core, ...schedules, ...single };

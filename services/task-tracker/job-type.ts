@@ -1,10 +1,16 @@
 /* Typed jobs: what `light-task-scheduler/job-type` exports. It loads neither a client nor a worker. */
-import type { Failure, NewFailureHandler } from '../../shared/definitions/failure.ts';
+import {
+  type Cancellation,
+  cancelledSuffix,
+  failedSuffix,
+  type Failure,
+  type NewFailureHandler,
+} from '../../shared/definitions/failure.ts';
 import { LtsError, messageOf } from '../../shared/errors/lts-error.ts';
 import { newId } from '../../shared/ids.ts';
 import { checkJobFields } from '../../shared/job/check-job.ts';
 import { isSchedule } from '../../shared/job/check-schedule.ts';
-import { listOf, refuse, text, type Values } from '../../shared/job/field-checks.ts';
+import { flag, listOf, refuse, text, type Values } from '../../shared/job/field-checks.ts';
 import { jobFieldNamed } from '../../shared/job/job-fields.ts';
 import type { AsInput, NewStepJob, OrUndefined } from '../../shared/job/new-fields.ts';
 import type { JobInput, NewJob } from '../../shared/job/new-job.ts';
@@ -23,14 +29,25 @@ import { type Origin, originKey } from './typed/idle-runners.ts';
 import { Checker, type PayloadSchema } from './typed/schema.ts';
 import {
   type FailureOptions,
-  failureRunner,
+  type HandlerOptions,
+  handlerRunner,
   payloadOf,
   type PayloadReader,
   storedResult,
 } from './typed/typed-runner.ts';
 
 export type * from './inferred-types.ts';
-export type { Failure, FailureOptions, JobTypeLimits, NewFailureHandler, PayloadSchema, TypedJob, TypedPart };
+export type {
+  Cancellation,
+  Failure,
+  FailureOptions,
+  HandlerOptions,
+  JobTypeLimits,
+  NewFailureHandler,
+  PayloadSchema,
+  TypedJob,
+  TypedPart,
+};
 
 /** Fields that may be computed from the payload. */
 const computedFields = ['task_id', 'limit_key', 'title'] as const;
@@ -74,12 +91,17 @@ export interface JobType<Input, Output = Input> {
   part(name: string, payload: Input, options?: StepJobOptions): JobPart;
   /** Makes the runners of this type, to spread into others. Their worker declares its rules and limits. A payload that no worker can read ends FAILED without a retry. */
   runner(run: (payload: Output, context: RunnerContext) => unknown): Record<string, Runner>;
-  /** Makes the runners for jobs of this type that have failed for good. They run once `failureHandler` is applied. */
+  /** Makes the runners for jobs of this type that have failed for good. A worker that has them beside those of `runner` announces them. */
   onFailure(
     run: (payload: Output, failure: Failure, context: RunnerContext) => unknown,
     options?: FailureOptions,
   ): Record<string, Runner>;
-  /** The entry for `failure_handlers` of `client.apply`: the type `TYPE.failed`, with the group and retries of this type. */
+  /** The same for runs that had begun, and were cancelled or replaced. The next run of the task waits for it. */
+  onCancel(
+    run: (payload: Output, cancellation: Cancellation, context: RunnerContext) => unknown,
+    options?: HandlerOptions<Cancellation>,
+  ): Record<string, Runner>;
+  /** The entry for `failure_handlers` of `client.apply`. Only an `onFailure` on other workers than the runner needs it. */
   readonly failureHandler: NewFailureHandler;
 }
 
@@ -155,10 +177,25 @@ export function jobType(definition: Definition): JobType<unknown> {
       return { ...stepJobOf({ ...defaults, ...fields, type }, options), name, as_job: true, ...readsResult };
     },
     runner: (run) => ({ [type]: marked(typedRunner(reader, results, run), { rules }) }),
-    onFailure: (run, options = {}) => ({
-      [`${type}.failed`]: marked(failureRunner(reader, run, options), { handles: type }),
-    }),
+    ...handlersOf(type, reader, marked),
     failureHandler: failureHandlerOf(type, defaults),
+  };
+}
+
+function handlersOf(
+  type: string,
+  reader: PayloadReader<unknown>,
+  marked: (runner: Runner, more: Partial<Origin>) => Runner,
+): Pick<JobType<unknown>, 'onFailure' | 'onCancel'> {
+  return {
+    onFailure(run, { undoes, ...options } = {}) {
+      const stated = undoes !== undefined && { on_failure_undoes: flag(undoes, 'undoes') as boolean };
+      const announces = { type, on_failure: true, ...stated };
+      return { [type + failedSuffix]: marked(handlerRunner(reader, run, options), { announces }) };
+    },
+    onCancel: (run, options = {}) => ({
+      [type + cancelledSuffix]: marked(handlerRunner(reader, run, options), { announces: { type, on_cancel: true } }),
+    }),
   };
 }
 
@@ -276,7 +313,12 @@ function keyOfStep(type: string, key: unknown, options: object): object {
 
 function failureHandlerOf(type: string, defaults: Partial<JobInput>): NewFailureHandler {
   const { node_group: group = '', max_retry_times, retry_policy } = defaults;
-  return { ...onlyDefined({ max_retry_times, retry_policy }), node_group: group, type, handler_type: `${type}.failed` };
+  return {
+    ...onlyDefined({ max_retry_times, retry_policy }),
+    node_group: group,
+    type,
+    handler_type: type + failedSuffix,
+  };
 }
 
 /** Removes the options that are undefined, which would otherwise replace their defaults. */

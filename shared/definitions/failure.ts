@@ -1,7 +1,18 @@
 import type { JobInput } from '../job/new-job.ts';
 
-/** Name of the input in which the job of a failure handler gets its `Failure` as JSON. */
+/** Name of the input in which the job of a handler gets its `Failure` or `Cancellation` as JSON. */
 export const failureInput = 'lts.failure';
+
+/** What the types of announced handlers add to the type that they handle. */
+export const failedSuffix = '.failed';
+export const cancelledSuffix = '.cancelled';
+
+/** Start of the task id of a cancel handler's job. The id of the cancelled run follows. */
+export const cleanUpPrefix = 'cancel:';
+
+export function isHandlerType(type: string): boolean {
+  return type.endsWith(failedSuffix) || type.endsWith(cancelledSuffix);
+}
 
 /** A run that has failed for good. */
 export interface Failure {
@@ -19,8 +30,17 @@ export interface Failure {
   checkpoint?: string;
   /** The signals of the run, by name. */
   signals?: Record<string, string>;
+  /** The results of the durable steps that had succeeded, by name. */
+  steps: Record<string, unknown>;
+  /** Succeeded steps that `steps` lacks, because it holds about 1 MiB, the smallest results first. At most 1,000 names. */
+  omitted_steps?: string[];
   /** What the handler states in `undoes`. */
   undoes?: boolean;
+}
+
+/** A run that had begun, and was cancelled or replaced. */
+export interface Cancellation extends Omit<Failure, 'state' | 'undoes'> {
+  state: 'CANCELLED' | 'REPLACED';
 }
 
 /** Declares the job that follows each run which ends FAILED or LOST. */

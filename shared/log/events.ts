@@ -120,7 +120,8 @@ export const events = {
   'executor.left': 'An executor gets no more runs; `why` has the reason.',
   'executor.failed': 'The worker of an executor has failed; the bridge starts another within 10 s.',
   'runner.failed': 'User code failed outside of any run.',
-  'runner.idle': 'A typed runner can get no job: its type has another group, or its failure handler is not applied.',
+  'runner.idle':
+    'A typed runner can get no job: its type has another group, or it is a handler without the runner of its type.',
   'runner.blocked':
     'User code blocks the thread that runs tasks. Heartbeats continue; the worker takes no jobs, and returns those that have not begun.',
   'master.changed': 'Another node is now the master of the group, or this one no longer is.',

@@ -13,6 +13,7 @@ export function followCommits(groups: OwnedGroups, listeners: Partial<CommitList
     keyHeld: nothing,
     keyHeldForParts: nothing,
     queuedEnded: nothing,
+    mayNeedHandler: nothing,
     stepEnded: nothing,
     attemptEnded: nothing,
     waitsUntil: nothing,

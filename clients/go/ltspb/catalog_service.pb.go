@@ -22,7 +22,8 @@ const (
 )
 
 // Starts one job in the same group for each run that ends FAILED or LOST, except for parts, steps and handlers. That job
-// has the payload and the parameters of the run, and inputs["lts.failure"], which describes the failure as JSON.
+// has the payload and the parameters of the run, and inputs["lts.failure"], which describes the failure as JSON, with
+// the result of each succeeded step as a JSON text in `steps`. A worker can announce its handlers instead; see TypeRules.
 type FailureHandler struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The group. Required.

@@ -1613,7 +1613,15 @@ type TypeRules struct {
 	// for each key, a job that only names the type and has no key is refused.
 	HasKey bool `protobuf:"varint,7,opt,name=has_key,json=hasKey,proto3" json:"has_key,omitempty"`
 	// Limits of the type in the worker's group. The strictest among the connected workers apply. Without `paused`.
-	Limits        *TypeLimits `protobuf:"bytes,8,opt,name=limits,proto3" json:"limits,omitempty"`
+	Limits *TypeLimits `protobuf:"bytes,8,opt,name=limits,proto3" json:"limits,omitempty"`
+	// Announces a failure handler: each run that ends FAILED or LOST starts one job of the type TYPE.failed, with the retries
+	// above and the content that FailureHandler describes. An entry of the catalog for this type takes its place.
+	OnFailure bool `protobuf:"varint,9,opt,name=on_failure,json=onFailure,proto3" json:"on_failure,omitempty"`
+	// With on_failure: as `undoes` in FailureHandler.
+	OnFailureUndoes *bool `protobuf:"varint,10,opt,name=on_failure_undoes,json=onFailureUndoes,proto3,oneof" json:"on_failure_undoes,omitempty"`
+	// Announces a cancel handler: each run that has begun and ends CANCELLED or REPLACED starts one such job of the type
+	// TYPE.cancelled, once its parts have stopped. The next run of the task waits until that job has ended.
+	OnCancel      bool `protobuf:"varint,11,opt,name=on_cancel,json=onCancel,proto3" json:"on_cancel,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1702,6 +1710,27 @@ func (x *TypeRules) GetLimits() *TypeLimits {
 		return x.Limits
 	}
 	return nil
+}
+
+func (x *TypeRules) GetOnFailure() bool {
+	if x != nil {
+		return x.OnFailure
+	}
+	return false
+}
+
+func (x *TypeRules) GetOnFailureUndoes() bool {
+	if x != nil && x.OnFailureUndoes != nil {
+		return *x.OnFailureUndoes
+	}
+	return false
+}
+
+func (x *TypeRules) GetOnCancel() bool {
+	if x != nil {
+		return x.OnCancel
+	}
+	return false
 }
 
 // Limits of one job type in a group, over all workers. A type at its limit leaves the slots to the other types.
@@ -3946,7 +3975,7 @@ const file_ltspb_job_proto_rawDesc = "" +
 	"\x13_rely_on_prev_cycleB\x0f\n" +
 	"\r_known_resultB\x12\n" +
 	"\x10_passes_messagesB\x13\n" +
-	"\x11_original_task_idJ\x06\b\xe7\a\x10\xe8\a\"\x8b\x03\n" +
+	"\x11_original_task_idJ\x06\b\xe7\a\x10\xe8\a\"\x8e\x04\n" +
 	"\tTypeRules\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12+\n" +
 	"\x0fmax_retry_times\x18\x02 \x01(\x05H\x00R\rmaxRetryTimes\x88\x01\x01\x125\n" +
@@ -3955,10 +3984,16 @@ const file_ltspb_job_proto_rawDesc = "" +
 	"\x0eon_worker_loss\x18\x05 \x01(\x0e2\x13.ltspb.OnWorkerLossR\fonWorkerLoss\x12\x1e\n" +
 	"\bmax_lost\x18\x06 \x01(\x05H\x02R\amaxLost\x88\x01\x01\x12\x17\n" +
 	"\ahas_key\x18\a \x01(\bR\x06hasKey\x12)\n" +
-	"\x06limits\x18\b \x01(\v2\x11.ltspb.TypeLimitsR\x06limitsB\x12\n" +
+	"\x06limits\x18\b \x01(\v2\x11.ltspb.TypeLimitsR\x06limits\x12\x1d\n" +
+	"\n" +
+	"on_failure\x18\t \x01(\bR\tonFailure\x12/\n" +
+	"\x11on_failure_undoes\x18\n" +
+	" \x01(\bH\x03R\x0fonFailureUndoes\x88\x01\x01\x12\x1b\n" +
+	"\ton_cancel\x18\v \x01(\bR\bonCancelB\x12\n" +
 	"\x10_max_retry_timesB\x14\n" +
 	"\x12_execution_timeoutB\v\n" +
-	"\t_max_lost\"\xb1\x01\n" +
+	"\t_max_lostB\x14\n" +
+	"\x12_on_failure_undoes\"\xb1\x01\n" +
 	"\n" +
 	"TypeLimits\x12$\n" +
 	"\vmax_running\x18\x01 \x01(\x05H\x00R\n" +

@@ -1099,7 +1099,9 @@ type CancelJobRequest struct {
 	// request_id of the job. It takes precedence over instance_id and task_id.
 	RequestId string `protobuf:"bytes,5,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// Internal. With message: the cause that is stored beside it.
-	EndCause      *EndCause `protobuf:"varint,6,opt,name=end_cause,json=endCause,proto3,enum=ltspb.EndCause,oneof" json:"end_cause,omitempty"`
+	EndCause *EndCause `protobuf:"varint,6,opt,name=end_cause,json=endCause,proto3,enum=ltspb.EndCause,oneof" json:"end_cause,omitempty"`
+	// Starts no cancel handler and no failure handler for the cancelled runs.
+	SkipHandlers  bool `protobuf:"varint,7,opt,name=skip_handlers,json=skipHandlers,proto3" json:"skip_handlers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1174,6 +1176,13 @@ func (x *CancelJobRequest) GetEndCause() EndCause {
 		return *x.EndCause
 	}
 	return EndCause_END_CAUSE_UNSPECIFIED
+}
+
+func (x *CancelJobRequest) GetSkipHandlers() bool {
+	if x != nil {
+		return x.SkipHandlers
+	}
+	return false
 }
 
 // Outcome of the cancel.
@@ -1348,7 +1357,7 @@ const file_ltspb_job_service_proto_rawDesc = "" +
 	"\n" +
 	"_end_causeB\t\n" +
 	"\a_resentB\x12\n" +
-	"\x10_first_run_state\"\xf6\x01\n" +
+	"\x10_first_run_state\"\x9b\x02\n" +
 	"\x10CancelJobRequest\x12\x1f\n" +
 	"\vinstance_id\x18\x01 \x01(\tR\n" +
 	"instanceId\x12\x17\n" +
@@ -1358,7 +1367,8 @@ const file_ltspb_job_service_proto_rawDesc = "" +
 	"\amessage\x18\x04 \x01(\tH\x00R\amessage\x88\x01\x01\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x05 \x01(\tR\trequestId\x121\n" +
-	"\tend_cause\x18\x06 \x01(\x0e2\x0f.ltspb.EndCauseH\x01R\bendCause\x88\x01\x01B\n" +
+	"\tend_cause\x18\x06 \x01(\x0e2\x0f.ltspb.EndCauseH\x01R\bendCause\x88\x01\x01\x12#\n" +
+	"\rskip_handlers\x18\a \x01(\bR\fskipHandlersB\n" +
 	"\n" +
 	"\b_messageB\f\n" +
 	"\n" +

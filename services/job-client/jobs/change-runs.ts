@@ -1,6 +1,7 @@
 /** Cancels, retries and erasures. They read the group of a run themselves, which also checks its namespace. */
 import { stepTimeoutMs } from '../../../shared/access/rpc-table.ts';
 import type { ResponseOf } from '../../../shared/grpc/methods.ts';
+import { flag } from '../../../shared/job/field-checks.ts';
 import { inNamespace } from '../../../shared/namespace/names.ts';
 import { type CallDeps, callOwner } from '../discover/call-owner.ts';
 import type { Canceller } from '../submit/canceller.ts';
@@ -12,21 +13,22 @@ import {
   isByRequestId,
   type JobCancel,
   type JobName,
+  type RunCancel,
   type RunErasure,
-  type RunName,
   type RunRetry,
 } from './check-requests.ts';
 import { readInstance } from './wait-for-end.ts';
 
 export async function cancelRun(
   deps: CallDeps & { canceller: Canceller },
-  run: RunName,
+  run: RunCancel,
 ): Promise<ResponseOf<'JobService/CancelJob'>> {
-  const name: JobName = typeof run === 'string' ? { instance_id: run } : run;
+  const name: Exclude<RunCancel, string> = typeof run === 'string' ? { instance_id: run } : run;
   return deps.canceller.cancel({
     instance_id: name.instance_id ?? '',
     task_id: name.task_id ?? '',
     ...(isByRequestId(name) && { request_id: name.request_id ?? '' }),
+    skip_handlers: flag(name.skip_handlers ?? false, 'skip_handlers') as boolean,
     node_group: inNamespace(deps.namespace ?? '', name.node_group || (await groupOf(deps, name))),
   });
 }

@@ -81,7 +81,12 @@ export interface JobCancel extends Omit<
   'node_groups' | 'cause' | 'failure_state' | 'page_size' | 'page_token' | 'with_jobs' | 'with_steps' | 'by_arrival'
 > {
   node_group: string;
+  /** Starts no `onCancel` and no `onFailure` for the cancelled runs. */
+  skip_handlers?: boolean | undefined;
 }
+
+/** Names the run or the task to cancel. */
+export type RunCancel = (JobName & Pick<JobCancel, 'skip_handlers'>) | string;
 
 /** A retry, in which an `instance_id` needs no group. */
 export type RunRetry = JobRetry | (Partial<JobRetry> & { instance_id: string });
@@ -155,7 +160,7 @@ const sharedNames = [
 const cancelNames = [...sharedNames, 'node_group', 'states', 'in_backoff', 'parent', 'with_parts'] as const;
 const filterChecks = <Name extends keyof JobFilter>(names: readonly Name[]): Record<Name, FieldCheck> =>
   Object.fromEntries(names.map((name) => [name, filterFields[name]])) as Record<Name, FieldCheck>;
-const cancelFields = filterChecks(cancelNames);
+const cancelFields = { ...filterChecks(cancelNames), skip_handlers: flag };
 const stepNames = texts(1_000);
 const eraseFields: Record<keyof EraseJobsRequest, FieldCheck> = {
   node_group: groupCheck,
@@ -257,8 +262,10 @@ export function checkJobRetry(retry: RunRetry): RetryJobsRequest {
 }
 
 /** Whether a cancel has a filter. A record with other fields, such as a job, names its task as a whole. */
-export function isCancelFilter(request: RunName | JobCancel): request is JobCancel {
-  const fields = Object.keys(typeof request === 'string' ? {} : (request ?? {}));
+export function isCancelFilter(request: RunCancel | JobCancel): request is JobCancel {
+  const fields = Object.keys(typeof request === 'string' ? {} : (request ?? {})).filter(
+    (field) => field !== 'skip_handlers',
+  );
   if (fields.includes('instance_id') || fields.includes('request_id')) return false;
   if (fields.includes('task_id') && fields.some((field) => !(field in filterFields))) return false;
   return fields.some((field) => !(field in nameFields));

@@ -22,7 +22,7 @@ export interface Definitions {
   revision: number;
   /** All schedules of the owner, in all its groups. An empty list deletes them. */
   jobs: readonly JobInput[];
-  /** All failure handlers of the owner, such as `invoice.failureHandler`. Default: none. */
+  /** All failure handlers of the owner. Those that workers announce need no entry. Default: none. */
   failure_handlers?: readonly NewFailureHandler[] | undefined;
   /** Only reports what would change. */
   dry_run?: boolean | undefined;

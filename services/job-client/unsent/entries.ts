@@ -14,6 +14,7 @@ export interface StoredCancel {
   requestId?: string;
   taskId: string;
   nodeGroup: string;
+  skipsHandlers?: true;
   /** Wall time of the cancel in milliseconds. Later submissions are not affected. */
   at: number;
 }
@@ -33,6 +34,7 @@ export function cancelEntry(request: CancelJobRequest, key: string, at: number):
   const { instance_id: instanceId = '', node_group: nodeGroup = '' } = request;
   const stored: StoredCancel = { instanceId, taskId: splitKey(key).taskId, nodeGroup, at };
   if (request.request_id) stored.requestId = request.request_id;
+  if (request.skip_handlers) stored.skipsHandlers = true;
   return { id: newId(), kind: 'CANCEL' satisfies EntryKind, key, body: Buffer.from(JSON.stringify(stored)) };
 }
 

@@ -11,7 +11,8 @@ const liveStates = ['INSTANCE_STATE_WAITING', 'INSTANCE_STATE_READY', 'INSTANCE_
  * that are old enough. If it has a schedule that is, the tracker refuses the cancel. Jobs that are gone are ignored. Throws LtsError.
  */
 export async function sendCancel(deps: CallDeps, entry: StoredEntry, timeoutMs: number): Promise<void> {
-  const { instanceId, requestId = '', taskId, nodeGroup, at } = storedCancel(entry);
+  const { instanceId, requestId = '', taskId, nodeGroup, skipsHandlers, at } = storedCancel(entry);
+  const common = { node_group: nodeGroup, ...(skipsHandlers && { skip_handlers: true }) };
   const targetsSchedule = instanceId === '' && (await isScheduleBefore(deps, nodeGroup, taskId, at, timeoutMs));
   const ids =
     instanceId === '' && !targetsSchedule
@@ -22,9 +23,7 @@ export async function sendCancel(deps: CallDeps, entry: StoredEntry, timeoutMs: 
       callOwner(
         deps,
         'JobService/CancelJob',
-        id === ''
-          ? { task_id: taskId, node_group: nodeGroup }
-          : { instance_id: id, request_id: requestId, node_group: nodeGroup },
+        id === '' ? { task_id: taskId, ...common } : { instance_id: id, request_id: requestId, ...common },
         timeoutMs,
       ),
     );

@@ -10,7 +10,7 @@ import type { Core } from './wire.ts';
 /** Passes each committed change of a run to the components that act on it. */
 export function commitListener(
   { groups, directory, delivery, counter }: Pick<Core, 'groups' | 'directory' | 'delivery' | 'counter'>,
-  { attemptEnded, scheduledRuns }: CoreCallbacks,
+  { attemptEnded, scheduledRuns, announcedHandlers }: CoreCallbacks,
   wired: () => Core,
 ): CommitListener {
   const wake = (runId: string | undefined): void => {
@@ -35,6 +35,7 @@ export function commitListener(
     keyHeld: () => wired().keyHolds.check(),
     keyHeldForParts: (hold) => wired().keyHolds.live.add(hold),
     queuedEnded: (id) => wake(wired().runParts.runOf(id)),
+    mayNeedHandler: (nodeGroup, id, execution) => announcedHandlers().mayNeedHandler(nodeGroup, id, execution),
     stepEnded: (step, ...end) => {
       if (!isJobPart(step.policy)) announceStep(groups, directory, step, ...end);
     },
@@ -49,13 +50,16 @@ export function commitListener(
       delivery.owed(group, execution && finish && freshResult(execution, finish, group));
       wired().resultWatches.owed(group, id);
     },
-    runs: phaseListener(scheduledRuns, wired),
+    runs: phaseListener({ scheduledRuns, announcedHandlers }, wired),
     counter,
   };
 }
 
 /** Passes the phases of each run to the components that follow them. */
-function phaseListener(scheduledRuns: CoreCallbacks['scheduledRuns'], wired: () => Core): CommitListener['runs'] {
+function phaseListener(
+  { scheduledRuns, announcedHandlers }: Pick<CoreCallbacks, 'scheduledRuns' | 'announcedHandlers'>,
+  wired: () => Core,
+): CommitListener['runs'] {
   return {
     admitted: (admit) => wired().runEnds.admitted(admit),
     ended: (id, last) => {
@@ -63,6 +67,7 @@ function phaseListener(scheduledRuns: CoreCallbacks['scheduledRuns'], wired: () 
       const stopping = wired().runParts.ended(id);
       // This follows `runParts`, which counts a step as running until its own parts have stopped.
       wired().keyHolds.ended(id, last === undefined);
+      announcedHandlers().ended(id);
       if (stopping === undefined) scheduledRuns().ended(id);
       else void stopping.then(() => scheduledRuns().ended(id));
     },

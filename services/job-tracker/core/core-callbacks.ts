@@ -1,6 +1,7 @@
 import type { Reply } from './admit/answers.ts';
 import type { CheckedSubmission } from './admit/submission.ts';
 import type { RunName } from './complete/cancelled-runs.ts';
+import type { TaskSenderDeps } from './dispatch/task-sender.ts';
 import type { Worker } from './dispatch/worker.ts';
 import type { CommitListener } from './queue/follow-commits.ts';
 import type { Execution } from './queue/owned-groups.ts';
@@ -22,6 +23,9 @@ export interface CoreCallbacks {
   workerJoined: () => void;
   workerLeft: (worker: Worker, isGraceful: boolean) => void;
   attemptEnded: (execution: Execution, isRetried: boolean) => void;
+  /** Returns the component that starts the handlers which workers have announced. */
+  announcedHandlers: () => Pick<CommitListener, 'mayNeedHandler'> &
+    Pick<TaskSenderDeps, 'heldUntil'> & { ended(id: string): void };
   /** Cancels a run, or notes which signals it has seen, also if another tracker owns its group. */
   sendToOwner: (change: RunName & ({ cancel: true } | { seen: string[] })) => Promise<void>;
 }

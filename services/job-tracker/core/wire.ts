@@ -268,6 +268,8 @@ function wireRunPath(deps: Foundation & Peers, wiring: Wiring): RunPath {
     runParts,
     onSlotsLeft: (group) => wired().admission.held.slotsFreed(group),
     succeed: (execution, result) => lost.repeated(execution, result),
+    heldUntil: (execution, job) => wiring.announcedHandlers().heldUntil(execution, job),
+    postpone: (execution, until) => lost.returned(execution, until),
     stateForTask: (execution, job, own) => stateForTask(signals, execution, job, own),
   });
   const endingRuns: EndingRuns = new EndingRuns({ ...deps, dispatcher, follow });

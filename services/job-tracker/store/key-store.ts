@@ -164,6 +164,8 @@ export interface Hurry {
   at: number;
   /** Replaces the checkpoint of a run that moves. If the stored one is not `from`, nothing changes. */
   checkpoint?: { from: string; to: string } | undefined;
+  /** Only makes a run due that waits for a time. It keeps its priority, and its key holds it as usual. */
+  onlyWakes?: true | undefined;
 }
 
 export interface HurryOutcome {

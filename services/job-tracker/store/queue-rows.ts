@@ -1,6 +1,6 @@
 import type { GroupLimits } from './group-limits.ts';
 import type { RetryLaw } from '../../../shared/job/ends/retry-delay.ts';
-import type { JobRules } from '../../../shared/job/rules/type-rules.ts';
+import type { JobRules, TypeHandlers } from '../../../shared/job/rules/type-rules.ts';
 import type { KeyLimits } from './key-store.ts';
 import type { PlacementRule } from './placement-rule.ts';
 import type { Marks } from './run-marks.ts';
@@ -49,6 +49,8 @@ export interface RunPolicy {
   wasLostAhead?: true | undefined;
   /** The rules that it has from its type. The members above include them. */
   fromType?: JobRules | undefined;
+  /** The handlers that a worker has announced for its type. Parts have none. */
+  handlers?: TypeHandlers | undefined;
   /** Whether it is at-most-once only because the run that has added it is. */
   inheritsAtMostOnce?: true | undefined;
   /** The placement rule of its job. Choose a worker by `ruleFor`, which adds what the marks demand. */

@@ -220,6 +220,9 @@ export interface InstanceRow {
   inherited?: Inherited | undefined;
   fromType?: RunPolicy['fromType'];
   inheritsAtMostOnce?: true | undefined;
+  handlers?: RunPolicy['handlers'];
+  /** Whether a cancel has said that it gets no handler. */
+  skipsHandlers?: true | undefined;
   createdAt: number;
   dueAt: number;
   /** Scheduled time of a run. 0 if it belongs to no schedule. */

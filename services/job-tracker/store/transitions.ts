@@ -172,6 +172,8 @@ export interface Cancel extends Bounded {
   at: number;
   /** Ends a waiting or ready instance in this way, and leaves a running one alone. Only for a cancel by id. */
   as?: { state: 'FAILED' | 'DISCARDED' | 'CANCELLED'; message: string; endCause?: EndCause | undefined } | undefined;
+  /** Sets `InstanceRow.skipsHandlers` of the live runs that it finds. Never with `as`. */
+  skipsHandlers?: true | undefined;
 }
 
 /** Makes waiting rows ready that are due, then gives a turn to the keys that are noted or due. */

@@ -31,7 +31,7 @@ const attempts = new WeakMap<AbortSignal, Promise<DurableAttempt>>();
 /**
  * Makes a runner whose steps, sleeps and waits are stored. After a sleep, a deployment or a crash the function runs again
  * from the top, and gets the stored results. So effects, time and chance belong inside steps. The context is the last
- * argument, which also fits `runner` and `onFailure` of a job type.
+ * argument, which also fits `runner`, `onFailure` and `onCancel` of a job type.
  *
  * @param defaults settings for the steps that have none of their own
  */

@@ -4,7 +4,7 @@ import { message } from '../../../shared/job/field-checks.ts';
 import { typeLimitChecks } from '../../../shared/job/limit-fields.ts';
 import { type RuleFields, rulesIn } from '../../../shared/job/rules/run-rules.ts';
 import type { Runners } from '../run/runner.ts';
-import { type Origin, originKey } from './idle-runners.ts';
+import { originsOf } from './idle-runners.ts';
 
 /** Limits of a job type in its group, over all workers. An operator's edit goes before them. */
 export interface JobTypeLimits {
@@ -22,11 +22,14 @@ export function declarationOf(fields: RuleFields, hasKey: boolean, limits: JobTy
   return { ...rulesIn(fields), has_key: hasKey, ...(limits && { limits: limitsCheck(limits, 'limits') }) } as TypeRules;
 }
 
-/** Returns the declarations of the typed runners. */
+/** Returns the declarations of the typed runners, with the handlers that are beside them. */
 export function typeRulesOf(runners: Runners): TypeRules[] {
-  return Object.entries(typeof runners === 'function' ? {} : runners).flatMap(([type, entry]) => {
-    const run = typeof entry === 'function' ? entry : entry.run;
-    const { rules } = (run as { [originKey]?: Origin })[originKey] ?? {};
-    return rules === undefined ? [] : [{ ...rules, type }];
-  });
+  const origins = originsOf(runners);
+  const announced = Map.groupBy(
+    [...origins.values()].flatMap((each) => each.announces ?? []),
+    ({ type }) => type,
+  );
+  return [...origins].flatMap(([type, { rules }]) =>
+    rules === undefined ? [] : [Object.assign({ ...rules, type }, ...(announced.get(type) ?? [])) as TypeRules],
+  );
 }

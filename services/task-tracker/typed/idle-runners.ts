@@ -9,10 +9,21 @@ export const originKey: unique symbol = Symbol.for('light-task-scheduler.origin'
 
 export interface Origin {
   nodeGroup: string;
-  /** The type whose failures start it, if it is a failure handler. */
-  handles?: string;
+  /** For a handler: what it adds to the rules of the type that it handles. */
+  announces?: TypeRules & { type: string };
   /** The rules and limits that its worker declares. */
   rules?: TypeRules;
+}
+
+/** Returns the origins of the typed runners, by type. */
+export function originsOf(runners: Runners): Map<string, Origin> {
+  const origins = new Map<string, Origin>();
+  for (const [type, entry] of Object.entries(typeof runners === 'function' ? {} : runners)) {
+    const run = typeof entry === 'function' ? entry : entry.run;
+    const origin = (run as { [originKey]?: Origin } | undefined)?.[originKey];
+    if (origin !== undefined) origins.set(type, origin);
+  }
+  return origins;
 }
 
 /** Time that an application has after the start of a worker to apply its failure handlers. */
@@ -36,9 +47,7 @@ export class IdleRunners {
     log: Logger,
   ) {
     [this.#group, this.#calls, this.#log] = [nodeGroup, calls, log];
-    for (const [type, runner] of Object.entries<object>(typeof runners === 'function' ? {} : runners)) {
-      const origin = (runner as { [originKey]?: Origin })[originKey];
-      if (origin === undefined) continue;
+    for (const [type, origin] of originsOf(runners)) {
       this.#origins.set(type, { ...origin, nodeGroup: inNamespace(namespace, origin.nodeGroup) });
       served.add(`${nodeGroup} ${type}`);
     }
@@ -46,17 +55,20 @@ export class IdleRunners {
 
   /** Call this once the worker is connected. */
   check(): void {
-    for (const [type, { nodeGroup, handles }] of this.#origins) {
+    const own = new Set(this.#origins.keys());
+    for (const [type, { nodeGroup, announces }] of this.#origins) {
       if (nodeGroup !== '' && !served.has(`${nodeGroup} ${type}`))
         this.#warn(`the jobs of ${type} go to group ${nodeGroup}, but its runner is in group ${this.#group}`);
-      if (handles === undefined || nodeGroup !== this.#group) this.#origins.delete(type);
+      const isAlone = announces !== undefined && nodeGroup === this.#group && !own.has(announces.type);
+      if (isAlone && announces.on_cancel) this.#warn(notAnnounced('onCancel', announces.type));
+      if (!isAlone || announces.on_cancel) this.#origins.delete(type);
     }
     if (this.#origins.size === 0) return;
     const timer = this.#calls.clock.after(applyWithinMs, () => this.checkHandlers(), { unref: true, exact: true });
     this.#closed.signal.addEventListener('abort', () => timer.cancel());
   }
 
-  /** Looks once for the entries of the failure handlers. A token that may not read them gets no warning. */
+  /** Looks once for the entries of the failure handlers that this worker cannot announce. A token that may not read them gets no warning. */
   checkHandlers(): void {
     const missing = new Map(this.#origins);
     this.#origins.clear();
@@ -78,12 +90,14 @@ export class IdleRunners {
         if (value?.handler?.node_group === this.#group) missing.delete(value.handler.handler_type);
       token = page.next_page_token;
     } while (token !== '');
-    for (const { handles } of missing.values())
-      if (handles)
-        this.#warn(`onFailure of ${handles} never runs; give its failureHandler to failure_handlers of client.apply`);
+    for (const { announces } of missing.values()) if (announces) this.#warn(notAnnounced('onFailure', announces.type));
   }
 
   #warn(warning: string): void {
     this.#log.warn('runner.idle', { warning });
   }
+}
+
+function notAnnounced(handler: string, type: string): string {
+  return `this worker cannot announce ${handler} of ${type}; give it the runner of ${type} too`;
 }

@@ -1,6 +1,8 @@
-import { type Failure, failureInput } from '../../../shared/definitions/failure.ts';
+import { type Cancellation, type Failure, failureInput } from '../../../shared/definitions/failure.ts';
 import { messageOf } from '../../../shared/errors/lts-error.ts';
+import type { MemberKinds } from '../../../shared/workflow/journal.ts';
 import { stringItemType } from '../../../shared/workflow/step-items.ts';
+import { restoredResult } from '../durable/step-values.ts';
 import { firstRunOf } from '../parts/first-run.ts';
 import { type JobContext, unwatched } from '../run/job-context.ts';
 import { completed } from '../run/lazy-result.ts';
@@ -90,20 +92,26 @@ async function valueIn(checker: Checker<unknown>, message: string): Promise<unkn
   }
 }
 
-/** Options of a failure handler. */
-export interface FailureOptions {
+/** Options of a handler. */
+export interface HandlerOptions<End> {
   /** Runs in place of the handler if no worker can read the payload. `raw` is its unchecked JSON, or else its text. */
-  unreadable?: ((raw: unknown, failure: Failure, context: RunnerContext) => unknown) | undefined;
+  unreadable?: ((raw: unknown, end: End, context: RunnerContext) => unknown) | undefined;
 }
 
-/** Returns the runner of a failure handler. */
-export function failureRunner<Output>(
+/** Options of a failure handler. */
+export interface FailureOptions extends HandlerOptions<Failure> {
+  /** Whether it takes back work of the failed run, so that a retry that keeps work needs `force`. If it is unset, such a retry needs `nothing_undone`. */
+  undoes?: boolean | undefined;
+}
+
+/** Returns the runner of a failure handler or a cancel handler. */
+export function handlerRunner<Output, End extends Failure | Cancellation>(
   reader: PayloadReader<Output>,
-  run: (payload: Output, failure: Failure, context: RunnerContext) => unknown,
-  { unreadable }: FailureOptions,
+  run: (payload: Output, end: End, context: RunnerContext) => unknown,
+  { unreadable }: HandlerOptions<End>,
 ): Runner {
   return async (context) => {
-    const failure = failureIn(context);
+    const failure = failureIn(context) as End;
     let payload: Output;
     try {
       payload = await payloadOf(reader, context, failure.instance_id);
@@ -125,10 +133,19 @@ function rawPayloadOf({ job }: RunnerContext): unknown {
   }
 }
 
-function failureIn({ inputs }: RunnerContext): Failure {
+function failureIn({ inputs }: RunnerContext): Failure | Cancellation {
   const text = inputs[failureInput];
-  if (text === undefined) throw new DoNotRetry(`the job has no input ${failureInput}; only a failure starts it`);
-  return JSON.parse(text) as Failure;
+  if (text === undefined)
+    throw new DoNotRetry(`the job has no input ${failureInput}; only a failure or a cancel starts it`);
+  const { step_kinds: kinds = {}, ...end } = JSON.parse(text) as Failure & { step_kinds?: MemberKinds };
+  const steps = Object.entries(end.steps ?? {}).map(([name, json]) => {
+    const value: unknown = json === '' ? undefined : JSON.parse(json as string);
+    const refuseUse = (description: string): never => {
+      throw new DoNotRetry(`step ${name} has returned ${description}, which cannot be stored`);
+    };
+    return [name, restoredResult(value, Object.hasOwn(kinds, name) ? kinds[name] : undefined, refuseUse)] as const;
+  });
+  return { ...end, steps: Object.fromEntries(steps) };
 }
 
 /** Returns the values that the payload may mean, the likelier first. Strings from earlier steps come without quotes. */

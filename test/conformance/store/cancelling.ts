@@ -41,6 +41,18 @@ export function cancelling(fixture: () => StoreFixture): void {
     expect(await open.one(admit())).toMatchObject({ result: 'accepted' });
   });
 
+  it.each(['id', 'task'])('notes that the runs of a cancel by %s get no handler', async (by) => {
+    const open = await opened();
+    const [id, other] = [newId(t0), admit({ taskId: 'other' })];
+    const seq = await open.running({ id });
+    await open.admitted(other);
+    await open.commit([cancel(by === 'id' ? { id } : { taskId: 'task' }, { skipsHandlers: true }), cancel({ id })]);
+    await open.commit([finish(seq, { next: { state: 'CANCELLED' } }), cancel({ id: other.id })]);
+    await open.one(cancel({ id: other.id }, { skipsHandlers: true }));
+    const rows = await open.store.status.findInstances([id, other.id]);
+    expect(rows.map((row) => row?.skipsHandlers)).toEqual([true, undefined]);
+  });
+
   it('marks a running job, also repeatedly, until its end', async () => {
     const open = await opened();
     const job = admit();

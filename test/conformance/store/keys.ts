@@ -385,6 +385,17 @@ export function keys(fixture: () => StoreFixture): void {
     expect(await open.one(start(await seqOf('plain')))).toMatchObject({ started: true });
   });
 
+  it('wakes a run without passing the queue or the limit of its key', async () => {
+    const later = { dueAt: t0 + 9_000 };
+    const [plain, second] = [admit({ taskId: 'plain', ...later }), keyed('a', 'second', later)];
+    await limited({ maxRunning: 1 }, [admit({ priority: 1 }), keyed('a', 'first'), second, plain]);
+    await turn([start(await seqOf('first')), ...[plain, second].map(({ id }) => hurry(id, { onlyWakes: true }))]);
+    expect(await ready()).toEqual(['task', 'plain']);
+    expect(await open.one(hurry(plain.id, { onlyWakes: true }))).toEqual({ kind: 'hurry' });
+    await turn([finish(await seqOf('first'))]);
+    expect(await ready()).toContain('second');
+  });
+
   it('keeps one run of a key in order ready when two retries are hurried', async () => {
     const jobs = many('a', 2);
     await turn(jobs);

@@ -339,7 +339,10 @@ describe('the console', () => {
     await page.getByRole('checkbox', { name: 'Waiting 1' }).click();
     await page.getByRole('button', { name: 'Cancel the run' }).waitFor();
     await page.getByRole('checkbox', { name: 'Waiting 1' }).click();
+    await page.getByRole('checkbox', { name: 'Run no handler that cleans up' }).check();
+    const sent = page.waitForRequest((request) => request.url().endsWith('/CancelJobs'));
     await page.getByRole('button', { name: 'Cancel 2 runs' }).click();
+    expect((await sent).postDataJSON()).toMatchObject({ skip_handlers: true });
     await shows('2 runs cancelled.');
     const { instances } = await cluster.client.list({ node_group: 'billing', type: 'dunning' });
     expect(instances.map(({ state }) => state)).toEqual(['INSTANCE_STATE_CANCELLED', 'INSTANCE_STATE_CANCELLED']);

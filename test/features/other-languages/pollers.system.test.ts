@@ -59,6 +59,29 @@ describe.each(['sqlite', 'postgres'] as const)('a worker that polls with JSON on
       await expect(me.poll({ type_rules, wait: 0 })).rejects.toThrow(refusal);
   });
 
+  it('announces a cancel handler, which the command can skip', async () => {
+    const me = poller('cleans');
+    const offer = { types: ['resize', 'resize.cancelled'], type_rules: [{ type: 'resize', on_cancel: true }] };
+    const cancelNext = async (...words: string[]): Promise<string> => {
+      const id = await submit('cleans', { payload: 'cat.png' });
+      const task = await me.take(offer);
+      expect(task.instance_id).toBe(id);
+      await suite.lts('job', 'cancel', '--group', 'cleans', ...words);
+      await me.end(task, 'CANCELLED');
+      return id;
+    };
+    await cancelNext('--task-id', 'cleans', '--skip-handlers');
+    await cancelNext('--all', '--skip-handlers');
+    const id = await cancelNext('--all');
+    const { job } = await me.take(offer);
+    expect([job.task_id, atob(job.payload ?? '')]).toEqual([`cancel:${id}`, 'cat.png']);
+    const facts: unknown = JSON.parse((job.inputs as Record<string, string>)['lts.failure'] ?? '');
+    expect(facts).toMatchObject({ instance_id: id, state: 'CANCELLED', steps: {} });
+    const type = 'x'.repeat(125);
+    const tooLong = { types: [type], type_rules: [{ type, on_cancel: true }], wait: 0 };
+    await expect(me.poll(tooLong)).rejects.toThrow('the type of a cancel handler');
+  });
+
   it('waits for the runs of several groups in one call', async () => {
     type Answers = { instances?: { instance_id: string; message: string }[]; refusals?: object[] };
     const me = poller('awaited');

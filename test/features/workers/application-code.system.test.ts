@@ -133,12 +133,16 @@ describe('without a logger', () => {
     expect(texts.splice(0)).toEqual(
       Array(2).fill(expect.stringContaining('group mail, but its runner is in group mial')),
     );
-    const applied = await played({ workers: { other: runners, mail: runners } });
+    await (await played({ workers: { other: runners, mail: runners } })).advance('1h');
+    const alone = { ...mail.onFailure(() => undefined) };
+    const applied = await played({ workers: { mail: alone } });
     await applied.client.apply({ owner: 'o', revision: 1, jobs: [], failure_handlers: [mail.failureHandler] });
     await applied.advance('1h');
-    await (await played({ workers: { mail: runners } })).advance('1h');
-    await eventually(() => texts.length > 0);
-    expect(texts).toEqual([expect.stringContaining('onFailure of warned never runs')]);
+    await (await played({ workers: { mail: { ...alone, ...mail.onCancel(() => undefined) } } })).advance('1h');
+    await eventually(() => texts.length > 1);
+    expect(texts).toEqual(
+      ['onCancel', 'onFailure'].map((name) => expect.stringContaining(`cannot announce ${name} of warned`)),
+    );
   });
 
   it('console is one', async () => {

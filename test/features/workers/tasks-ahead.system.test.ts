@@ -135,6 +135,19 @@ describe('a worker that polls', () => {
     expect(await runOf(ahead.instance_id)).toMatchObject({ state: 'INSTANCE_STATE_CANCELLED' });
   });
 
+  it('starts a cancel handler for the task in its slot, and none for the one that it returns', async () => {
+    const type_rules = [{ type: 'default', on_cancel: true }];
+    const [inSlot, ahead] = await afterMany('cleans', { held: 0, type_rules });
+    if (inSlot === undefined || ahead === undefined) throw new Error('no task came ahead');
+    for (const { instance_id } of [ahead, inSlot]) await call('JobService/CancelJob', { node_group: 'cleans', instance_id });
+    await exchange('cleans', { max_tasks: 0, type_rules }, [back(ahead)]);
+    await exchange('cleans', { max_tasks: 0, type_rules }, [{ ...done(inSlot), outcome: 'ATTEMPT_OUTCOME_CANCELLED' }]);
+    const handlers = async (): Promise<unknown[]> =>
+      (await call('AdminService/ListInstances', { node_group: 'cleans', type: 'default.cancelled' })).instances;
+    await eventually(async () => (await handlers()).length > 0);
+    expect(await handlers()).toMatchObject([{ job: { task_id: `cancel:${inSlot.instance_id}` } }]);
+  });
+
   it('has the lines of an extension and of the end in one log, page by page and from its end', async () => {
     const [id = ''] = await submit('pages', 1);
     const [task] = (await exchange('pages', {})).tasks as [Task__Output];

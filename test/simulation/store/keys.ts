@@ -4,6 +4,7 @@ import {
   heldToRead,
   inheritedRules,
   planHurry,
+  planWake,
   planTurn,
   type KeyFacts,
   type KeyRules,
@@ -252,10 +253,8 @@ export function hurry(tables: Tables, t: Hurry): HurryOutcome {
   if ((row.state !== 'WAITING' && row.state !== 'READY') || row.dueAt === heldUntil) return { kind: 'hurry' };
   const { limitKey: key } = row.policy;
   const placement = placementOf(row) as QueuedPlacement;
-  const plan = planHurry(
-    { ...row, placement },
-    key === undefined || keepsPlace(row) ? {} : limitsOfKey(tables, t.nodeGroup, key),
-  );
+  const limits = key === undefined || keepsPlace(row) ? {} : limitsOfKey(tables, t.nodeGroup, key);
+  const plan = t.onlyWakes ? planWake({ ...row, placement }, key) : planHurry({ ...row, placement }, limits);
   if (plan === undefined || (t.checkpoint && t.checkpoint.from !== row.kept?.checkpoint)) return { kind: 'hurry' };
   if (t.checkpoint) row.kept = { ...row.kept, checkpoint: t.checkpoint.to };
   const isReady = plan.placement === 'ready';

@@ -510,6 +510,8 @@ function instanceRow(row: Row, job: Buffer | undefined): InstanceRow {
     message,
     endCause: row.endCause,
     ...(isInBackoff(row) && { inBackoff: true }),
+    ...(row.policy.handlers && { handlers: row.policy.handlers }),
+    ...(row.skipsHandlers && { skipsHandlers: true }),
     ...(row.dismissal && { dismissal: row.dismissal }),
     job,
   };

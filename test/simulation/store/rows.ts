@@ -72,6 +72,7 @@ export interface Row extends Answered {
   outcome: AttemptOutcome | undefined;
   kept?: KeptState | undefined;
   dismissal?: Dismissal;
+  skipsHandlers?: true;
 }
 
 export interface KeptState {

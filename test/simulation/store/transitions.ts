@@ -55,7 +55,7 @@ export function applyTransition(tables: Tables, t: Transition): Outcome {
     case 'finish':
       return finish(tables, t);
     case 'cancel':
-      return cancel(tables, t);
+      return withSkippedHandlers(tables, t, cancel(tables, t));
     case 'promote':
       return promote(tables, t);
     case 'late':
@@ -276,6 +276,12 @@ function finish(tables: Tables, t: Finish): FinishOutcome {
 function takeBack(row: Row): void {
   const { worker: nodeId = '', incarnation = '', fence = 0, assignedAt = 0 } = row.records.at(-1) ?? {};
   Object.assign(row, { attempts: row.attempts - 1, worker: { nodeId, incarnation }, fence, assignedAt });
+}
+
+function withSkippedHandlers(tables: Tables, t: Cancel, outcome: CancelOutcome): CancelOutcome {
+  for (const { id } of t.skipsHandlers ? [...outcome.cancelled, ...outcome.cancelling] : [])
+    (tables.byId.get(id) as Row).skipsHandlers = true;
+  return outcome;
 }
 
 function cancel(tables: Tables, t: Cancel): CancelOutcome {

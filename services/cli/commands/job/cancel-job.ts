@@ -19,7 +19,7 @@ export const cancelJob: ClientHandler<ValuesOf<typeof cancelOptions>> = async (c
   const request = name.instance_id === '' ? name : { ...name, task_id: '' };
   let answer: CancelJobResponse__Output;
   try {
-    answer = await target.call('JobService/CancelJob', request);
+    answer = await target.call('JobService/CancelJob', { ...request, skip_handlers: options.skipHandlers });
   } catch (error) {
     if (!(error instanceof LtsError) || error.reason !== 'INSTANCE_NOT_FOUND') throw error;
     return reportAlreadyEnded(name, target, output);

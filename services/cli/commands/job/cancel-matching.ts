@@ -74,6 +74,7 @@ export async function cancelMatching({
     due_from: period.time_from,
     due_before: period.time_before,
     dry_run: dryRun,
+    skip_handlers: options.skipHandlers,
   };
   if (!dryRun) output.surviveClosedOutput();
   const count = await printPages(output, { columns, limit, toData: withJobIdentityOnly }, async (place) => {

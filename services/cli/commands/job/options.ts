@@ -81,6 +81,11 @@ export const cancelOptions = {
     description:
       'Approximate maximum number of jobs. A job that waits behind another one of its task is cancelled together with it.',
   },
+  skipHandlers: {
+    schema: bool(),
+    default: false,
+    description: 'Starts no cancel handler and no failure handler for the cancelled runs.',
+  },
   dryRun: { schema: bool(), default: false, description: 'Shows which jobs would be cancelled, and changes nothing.' },
 } as const;
 

@@ -10,7 +10,7 @@ import { t } from '../texts/texts.ts';
 import { ask, errorText } from './dialog.tsx';
 import { groupsOf, Names } from './names.tsx';
 import { type Notice, notify } from './notice.tsx';
-import { AgainChoice, cancelEach, runSeveralAgain } from './run-actions.tsx';
+import { AgainChoice, CancelHelp, cancelEach, runSeveralAgain } from './run-actions.tsx';
 import { minuteText } from './run-filters.tsx';
 import { type StateName, stateOf } from './state.tsx';
 import { prefixChoice } from './text-choice.tsx';
@@ -158,11 +158,16 @@ export async function cancelAll(group: string, filter: Cancel, usual: readonly s
   await forEachCancelPage(await groupsFor(group === '' ? [] : [group]), { ...filter, dry_run: true }, (runs) =>
     found.push(...runs),
   );
-  askToCancel(found, { usual, text: '' }, async (runs, chosen) => {
+  askToCancel(found, { usual, text: '' }, async (runs, skipsHandlers, chosen) => {
     let count = 0;
     const states = chosen.map((state) => `INSTANCE_STATE_${state}` as const);
     // Cancel only the counted runs. The user has not confirmed jobs that arrive meanwhile.
-    const counted = { ...filter, states, created_before: justAfterLatest(runs, 'created_at') };
+    const counted = {
+      ...filter,
+      states,
+      skip_handlers: skipsHandlers,
+      created_before: justAfterLatest(runs, 'created_at'),
+    };
     await forEachCancelPage(groupsOf(runs), counted, (cancelled) => (count += cancelled.length));
     return { text: t.cancelled(count, 0) };
   });
@@ -180,13 +185,14 @@ export async function cancelFound(
 function askToCancel(
   found: readonly Run[],
   { usual, text }: { usual: readonly string[]; text: string },
-  cancel: (runs: readonly Run[], states: readonly Cancellable[]) => Promise<Notice>,
+  cancel: (runs: readonly Run[], skipsHandlers: boolean, states: readonly Cancellable[]) => Promise<Notice>,
 ): void {
   const byState = new Map(cancellable.map((state) => [state, found.filter((run) => stateOf(run) === state)]));
   const given = cancellable.filter((state) => (byState.get(state)?.length ?? 0) > 0);
   if (given.length === 0) return notify({ text: t.nothingToCancel });
   const preferred = given.filter((state) => usual.includes(state));
   const chosen = signal<readonly Cancellable[]>(preferred.length > 0 ? preferred : given);
+  const skipsHandlers = signal(false);
   const runsOf = (states: readonly Cancellable[]): Run[] => states.flatMap((state) => byState.get(state) ?? []);
   const toggle = (state: Cancellable): void => {
     chosen.value = given.filter((each) => chosen.value.includes(each) !== (each === state));
@@ -206,7 +212,7 @@ function askToCancel(
           />
           {names}
           {runs.length > 0 && <p>{t.inGroups(groupsOf(runs))}</p>}
-          <p>{t.cancelHelp}</p>
+          <CancelHelp skipsHandlers={skipsHandlers} />
         </>
       ),
       button: runs.length === 0 ? t.cancelNone : t.cancelRuns(runs.length),
@@ -214,7 +220,7 @@ function askToCancel(
       run: async () => {
         // An empty list of states would cancel runs of all states.
         if (runs.length === 0) throw new Error(t.cancelNone);
-        return cancel(runs, chosen.value);
+        return cancel(runs, skipsHandlers.value, chosen.value);
       },
     });
   };

@@ -14,30 +14,48 @@ import { BulkPlan, type ReadPlans } from '../plan/bulk-plan.tsx';
 import { readRetryPlan } from '../plan/plan.tsx';
 
 /** Cancels runs one after the other. */
-export async function cancelEach(runs: readonly Run[]): Promise<Notice> {
+export async function cancelEach(runs: readonly Run[], skipsHandlers: boolean): Promise<Notice> {
   let ended = 0;
   for (const run of runs) {
     const request = { instance_id: run.instance_id ?? '', node_group: run.job?.node_group ?? '' };
-    const { outcome } = await call('JobService/CancelJob', request);
+    const { outcome } = await call('JobService/CancelJob', { ...request, skip_handlers: skipsHandlers });
     if (outcome === 'CANCEL_OUTCOME_ALREADY_ENDED') ended += 1;
   }
   return { text: t.cancelled(runs.length - ended, ended) };
 }
 
+/** Says what a cancel does, and lets the user leave out the handlers. */
+export function CancelHelp({ skipsHandlers }: { skipsHandlers: Signal<boolean> }): JSX.Element {
+  return (
+    <>
+      <p>{t.cancelHelp}</p>
+      <label class="check">
+        <input
+          type="checkbox"
+          checked={skipsHandlers.value}
+          onChange={() => (skipsHandlers.value = !skipsHandlers.value)}
+        />
+        {t.skipHandlers}
+      </label>
+    </>
+  );
+}
+
 /** Cancels runs after a confirmation. */
 export function cancelRuns(runs: readonly Run[], done: () => void = () => undefined): void {
+  const skipsHandlers = signal(false);
   ask({
     title: t.cancelTitle(runs.length),
     body: (
       <>
         <Names of={runs} />
-        <p>{t.cancelHelp}</p>
+        <CancelHelp skipsHandlers={skipsHandlers} />
       </>
     ),
     button: t.cancelRuns(runs.length),
     isDangerous: true,
     run: async () => {
-      const notice = await cancelEach(runs);
+      const notice = await cancelEach(runs, skipsHandlers.value);
       done();
       return notice;
     },

@@ -261,6 +261,7 @@ export const en = {
   cancelTitle: (count: number): string => `Cancel ${counted(count, 'run')}?`,
   cancelRuns: (count: number): string => (count === 1 ? 'Cancel the run' : `Cancel ${count} runs`),
   cancelHelp: 'What runs is asked to stop. What waits never starts.',
+  skipHandlers: 'Run no handler that cleans up',
   cancelled: (count: number, ended: number): string =>
     `${counted(count, 'run')} cancelled.${ended === 0 ? '' : ` ${ended} had already ended.`}`,
   moved: 'The run was moved ahead.',

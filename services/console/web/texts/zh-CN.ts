@@ -257,6 +257,7 @@ export const zhCN = {
   cancelTitle: (count) => `取消 ${number(count)} 条运行？`,
   cancelRuns: (count) => (count === 1 ? '取消该运行' : `取消 ${number(count)} 条运行`),
   cancelHelp: '运行中的会被要求停止，等待中的不再启动。',
+  skipHandlers: '不运行用于清理的处理程序',
   cancelled: (count, ended) => `已取消 ${number(count)} 条运行。${ended === 0 ? '' : `另有 ${ended} 条早已结束。`}`,
   moved: '该运行已提前。',
   notMoved: '该运行未被提前。',

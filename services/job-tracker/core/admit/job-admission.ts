@@ -1,3 +1,4 @@
+import { cleanUpPrefix } from '../../../../shared/definitions/failure.ts';
 import { invalidField, type LtsError, toLtsError } from '../../../../shared/errors/lts-error.ts';
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
 import { readJob } from '../../../../shared/job/read-job.ts';
@@ -66,7 +67,8 @@ export class JobAdmission {
     }
   }
 
-  #admit({ job, bytes, fromFailStore, isNew, id, partition, now }: CheckedSubmission, reply: Reply): void {
+  #admit(submission: CheckedSubmission, reply: Reply): void {
+    const { job, bytes, fromFailStore, isNew, id, partition, now } = submission;
     const { groups, backlog } = this.#deps;
     const admit = toAdmit(job, id, bytes, partition, now, fromFailStore);
     countLateArrival(admit, job.trigger_time);
@@ -74,7 +76,7 @@ export class JobAdmission {
     const group = groups.group(job.node_group, partition);
     if (isNew && this.#lacksKey(group, job))
       void this.#writer.refuseUnlessStored(group, admit, () => missingKey(admit), reply);
-    else if (backlog.room(group) > 0) this.#write(group, job, admit, reply);
+    else if (backlog.room(group) > 0 || isCleanUp(submission)) this.#write(group, job, admit, reply);
     else void this.#admitToFullBacklog(group, job, admit, reply);
   }
 
@@ -132,6 +134,11 @@ export class JobAdmission {
       reply(refusal(admit.id, toLtsError(error)));
     }
   }
+}
+
+/** A cancel handler passes a full backlog, because the runs in it may wait for this handler. */
+function isCleanUp({ job, isFromStored }: CheckedSubmission): boolean {
+  return isFromStored && !job.root_run && job.task_id.startsWith(cleanUpPrefix);
 }
 
 function missingKey({ type, nodeGroup }: Admit): LtsError {

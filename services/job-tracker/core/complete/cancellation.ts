@@ -31,6 +31,8 @@ export interface CancellationDeps {
   scheduleStopped: (partition: number, nodeGroup: string, taskId: string) => void;
 }
 
+type CancelRequest = Omit<CancelJobRequest__Output, 'request_id' | 'skip_handlers'> & { skip_handlers?: boolean };
+
 /** Cancels jobs: waiting runs end at once, and running ones are asked to stop. */
 export class Cancellation {
   readonly #deps: CancellationDeps;
@@ -39,7 +41,7 @@ export class Cancellation {
     this.#deps = deps;
   }
 
-  async cancel(request: Omit<CancelJobRequest__Output, 'request_id'>): Promise<CancelJobResponse> {
+  async cancel(request: CancelRequest): Promise<CancelJobResponse> {
     const { instance_id: id, task_id: taskId, node_group: nodeGroup, message } = request;
     if (!groupForm.test(nodeGroup))
       throw invalidField('node_group', `node_group is ${quoted(nodeGroup)}; name the group of the job`);
@@ -57,6 +59,7 @@ export class Cancellation {
       nodeGroup,
       ...(id === '' ? { taskId } : { id }),
       at: this.#deps.clock.now(),
+      ...(message === undefined && request.skip_handlers && { skipsHandlers: true }),
       ...(message !== undefined && {
         as: { state: 'CANCELLED', message: storable(capResult(message).text), endCause: endCauseOf(request) },
       }),

@@ -24,6 +24,8 @@ export interface EndHints {
   neverBegan?: boolean;
   /** With `neverBegan`: the task was sent ahead, and no result will come under its number. */
   isReturned?: boolean;
+  /** With `isReturned`: the run waits until this time, instead of keeping its place in the queue. */
+  heldUntil?: number | undefined;
   /** INTERRUPTED, LOST: the outcome of an at-most-once runner is kept, so that the next attempt need not call it. */
   isEndingKept?: boolean;
   /** LOST: this loss would be the last allowed one, but another suspect shared the worker, so it does not count. */
@@ -64,7 +66,7 @@ export function decide(run: FinishedRun, outcome: AttemptOutcome, hints: EndHint
   if (run.cancelling) return { state: 'CANCELLED' };
 
   if (hints.isReturned && !hints.scheduleStopped)
-    return { ...atOnce, dueAt: Math.min(run.dueAt, now), isReturned: true };
+    return { ...atOnce, dueAt: hints.heldUntil ?? Math.min(run.dueAt, now), isReturned: true };
 
   const losses = outcome === 'LOST' && !hints.wasJoined && !run.isAhead ? lostTimes + 1 : lostTimes;
   if (outcome === 'LOST' && losses >= policy.maxLost) return { state: 'LOST' };

@@ -77,10 +77,14 @@ export class LostAttempts {
     this.#end(execution, 'INTERRUPTED', `worker ${execution.worker.nodeId} left before it began`, { neverBegan: true });
   }
 
-  /** Undoes an attempt that was sent ahead, and that its worker does not have any more. */
-  returned(execution: Execution): void {
+  /**
+   * Undoes an attempt that its worker does not have, such as one that was sent ahead.
+   *
+   * @param heldUntil when the run is due again. By default it keeps its place in the queue
+   */
+  returned(execution: Execution, heldUntil?: number): void {
     execution.onWorker = false;
-    this.#end(execution, 'INTERRUPTED', notBegunText, { neverBegan: true, isReturned: true });
+    this.#end(execution, 'INTERRUPTED', notBegunText, { neverBegan: true, isReturned: true, heldUntil });
   }
 
   /** Ends an attempt, in place of its worker, with a result that is known from an earlier attempt or run. */
@@ -125,15 +129,16 @@ export class LostAttempts {
     execution: Execution,
     outcome: AttemptOutcome,
     message: string,
-    facts: { neverBegan?: true; isReturned?: true; endCause?: EndCause } = {},
+    facts: { neverBegan?: true; isReturned?: true; heldUntil?: number | undefined; endCause?: EndCause } = {},
   ): void {
-    const { neverBegan = false, isReturned = false, endCause } = facts;
+    const { neverBegan = false, isReturned = false, heldUntil, endCause } = facts;
     this.#settlement.finish(
       execution,
       { outcome, message, endCause, truncated: isTruncated(message), startedAt: 0 },
       {
         neverBegan,
         isReturned,
+        heldUntil,
         wasJoined: this.#workers.find(execution.worker)?.executions.wasJoined(execution) === true,
       },
       (_applied, error) => {

@@ -2,6 +2,7 @@ import type { ResultRefusal } from '../../../../shared/grpc/generated/lts/v1/Res
 import type { ReturnedTask__Output } from '../../../../shared/grpc/generated/lts/v1/ReturnedTask.ts';
 import type { Results__Output } from '../../../../shared/grpc/generated/lts/v1/Results.ts';
 import type { TaskResult__Output } from '../../../../shared/grpc/generated/lts/v1/TaskResult.ts';
+import { isHandlerType } from '../../../../shared/definitions/failure.ts';
 import { quoted } from '../../../../shared/errors/quoted.ts';
 import { isId } from '../../../../shared/ids.ts';
 import { builtInTypes } from '../../../../shared/job/built-in-jobs.ts';
@@ -245,5 +246,5 @@ function isUnreadable({ outcome, end_cause: cause }: TaskResult__Output): boolea
  * the run needs another attempt, whose task says that there is none.
  */
 function mayRelyOnNextReader({ type, toldOfNextReader }: Execution): boolean {
-  return toldOfNextReader ?? type.endsWith('.failed');
+  return toldOfNextReader ?? isHandlerType(type);
 }

@@ -1,16 +1,17 @@
 /* The rules and limits that workers declare for their job types. */
+import { cancelledSuffix, failedSuffix } from '../../../../shared/definitions/failure.ts';
 import type { TypeRules__Output } from '../../../../shared/grpc/generated/lts/v1/TypeRules.ts';
 import { refuse, texts } from '../../../../shared/job/field-checks.ts';
 import { givenFields } from '../../../../shared/job/given-fields.ts';
 import { jobFields } from '../../../../shared/job/job-fields.ts';
 import { typeLimitChecks } from '../../../../shared/job/limit-fields.ts';
 import { ruleNames, rulesIn, setsRule } from '../../../../shared/job/rules/run-rules.ts';
-import type { JobRules } from '../../../../shared/job/rules/type-rules.ts';
+import type { DeclaredRules, JobRules, TypeHandlers } from '../../../../shared/job/rules/type-rules.ts';
 import type { TypeLimits } from '../../store/group-limits.ts';
 
 /** What one worker, or all workers of a group, declare for a type. */
 export interface Declared {
-  rules: JobRules;
+  rules: DeclaredRules;
   hasKey: boolean;
   limits: Omit<TypeLimits, 'isPaused'>;
 }
@@ -28,6 +29,8 @@ export function checkTypeRules(declarations: readonly TypeRules__Output[], types
     if (seen.size === seen.add(type).size) refuse('type_rules.type', type, 'declare each type once');
     for (const name of ruleNames)
       if (setsRule(declaration, name)) jobFields[name].check(declaration[name], `type_rules.${type}.${name}`);
+    if (declaration.on_failure) jobFields.type.check(type + failedSuffix, 'the type of a failure handler');
+    if (declaration.on_cancel) jobFields.type.check(type + cancelledSuffix, 'the type of a cancel handler');
     if (limits?.paused) refuse(`type_rules.${type}.limits.paused`, true, 'only an operator pauses a type');
     for (const name of ['max_running', 'starts_per_second'] as const)
       if (limits?.[name] !== undefined) typeLimitChecks[name](limits[name], `type_rules.${type}.limits.${name}`);
@@ -40,14 +43,24 @@ export function declaredTypesOf(declarations: readonly TypeRules__Output[]): Dec
     declarations.map((declaration) => {
       const { type, has_key: hasKey, limits } = declaration;
       // Runs store these rules, so the retry policy keeps only the members that are set.
-      const rules = givenFields(rulesIn(declaration)) as JobRules;
+      const rules = givenFields(rulesIn(declaration)) as DeclaredRules;
       if (declaration.retry_policy) rules.retry_policy ??= {} as NonNullable<JobRules['retry_policy']>;
+      if (declaration.on_failure || declaration.on_cancel) rules.handlers = handlersOf(declaration, rules);
       return [
         type,
         { rules, hasKey, limits: { maxRunning: limits?.max_running, startsPerSecond: limits?.starts_per_second } },
       ];
     }),
   );
+}
+
+function handlersOf(declaration: TypeRules__Output, { max_retry_times, retry_policy }: JobRules): TypeHandlers {
+  const { on_failure: onFailure, on_failure_undoes: undoes, on_cancel: onCancel } = declaration;
+  return {
+    ...(onFailure && { onFailure: typeof undoes === 'boolean' ? { undoes } : {} }),
+    ...(onCancel && { onCancel }),
+    retries: { ...(max_retry_times !== undefined && { max_retry_times }), ...(retry_policy && { retry_policy }) },
+  };
 }
 
 /** Joins the declarations of workers, oldest first: the rules of the newest, and the strictest of each limit. */

@@ -37,6 +37,8 @@ const plainJobs = {
   runParts: noParts,
   stateForTask: () => undefined,
   succeed: () => undefined,
+  heldUntil: () => undefined,
+  postpone: () => undefined,
   onSlotsLeft: () => undefined,
 };
 const job = { id: 'new', type: 'default', policy };

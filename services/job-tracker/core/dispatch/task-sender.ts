@@ -1,3 +1,4 @@
+import { isHandlerType } from '../../../../shared/definitions/failure.ts';
 import { encodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
 import { withValidText } from '../../../../shared/job/names/valid-text.ts';
 import type { Clock } from '../../../../shared/time/clock.ts';
@@ -31,6 +32,10 @@ export interface TaskSenderDeps {
   };
   /** Ends an attempt as a success, without its worker. */
   succeed: (execution: Execution, result: string) => void;
+  /** Returns a promise if the run may have to wait for a cancel handler. It has the time until which it does, if any. */
+  heldUntil: (execution: Execution, job: Buffer) => Promise<number | undefined> | undefined;
+  /** Undoes an attempt whose task has not left. Its run is due again at that time. */
+  postpone: (execution: Execution, until: number) => void;
   /** Returns a promise if the task needs signals from other runs. See `task-signals.ts`. */
   stateForTask: (execution: Execution, job: Buffer, own?: RunState) => Promise<RunState | undefined> | undefined;
 }
@@ -43,6 +48,8 @@ interface TaskContent {
   keptEnding?: string | undefined;
   /** The result that the attempt before has reported late, which makes this one needless. */
   lateResult?: string | undefined;
+  /** The time until which the run must not begin. */
+  heldUntil?: number | undefined;
 }
 
 /** Pause before a task is tried again whose content could not be read. */
@@ -121,6 +128,7 @@ export class TaskSender {
       execution.resending = false;
       if (groups.executions.get(execution.id) !== execution || execution.finishing) return;
       if (content?.lateResult !== undefined) this.#deps.succeed(execution, content.lateResult);
+      else if (content?.heldUntil !== undefined) this.#deps.postpone(execution, content.heldUntil);
       else if (content !== undefined && !session.closed && worker.session === session && !execution.cancelling)
         this.#write(session, execution, content);
       else directory.notSent(worker, execution);
@@ -136,10 +144,11 @@ export class TaskSender {
     const stateRead = stateForTask(execution, job, state);
     const endingRead = execution.policy.marks?.onlyWaits ? keptEndingFor(store, execution) : undefined;
     const lateRead = lateResultFor(store, execution);
-    if (!(partsRead ?? stateRead ?? endingRead ?? lateRead)) return undefined;
-    return Promise.all([partsRead ?? true, stateRead ?? state, endingRead, lateRead]).then(
-      ([knowsParts, fullState, keptEnding, lateResult]) =>
-        knowsParts ? { job, state: fullState, keptEnding, lateResult } : undefined,
+    const holdRead = this.#deps.heldUntil(execution, job);
+    if (!(partsRead ?? stateRead ?? endingRead ?? lateRead ?? holdRead)) return undefined;
+    return Promise.all([partsRead ?? true, stateRead ?? state, endingRead, lateRead, holdRead]).then(
+      ([knowsParts, fullState, keptEnding, lateResult, heldUntil]) =>
+        knowsParts ? { job, state: fullState, keptEnding, lateResult, heldUntil } : undefined,
       () => clock.sleep(pauseAfterFailedReadMs).then(() => undefined),
     );
   }
@@ -147,8 +156,8 @@ export class TaskSender {
   #write(session: WorkerSession, execution: Execution, { job, state, keptEnding }: TaskContent): void {
     const { groups, directory, runParts } = this.#deps;
     execution.onWorker = true;
-    // A failure handler may have code for a payload that no worker can read.
-    if (execution.type.endsWith('.failed'))
+    // A handler may have code for a payload that no worker can read.
+    if (isHandlerType(execution.type))
       execution.toldOfNextReader ||= directory.ofGroup(execution.nodeGroup).hasNextReader(execution);
     session.task({
       instance_id: execution.id,

@@ -59,6 +59,8 @@ export interface CommitListener {
   keyHeldForParts(hold: KeyHold): void;
   /** Called when an instance has ended that was not on a worker. */
   queuedEnded(id: string): void;
+  /** Called when a run has ended without success and may get a handler. `execution` is missing if it has ended in a queue. */
+  mayNeedHandler(nodeGroup: string, id: string, execution?: Execution): void;
   /** Called when a step of a workflow has reached its final state. */
   stepEnded(execution: Execution, state: FinalState, end: Finish['end']): void;
   /** Called when an attempt has ended and its slot is free. */
@@ -115,6 +117,7 @@ export class FollowCommits {
       this.#left(group, outcome.existingSeq, outcome.existingPlacement);
       this.#listener.counter.count(group.name, undefined, 'cancelled');
       this.#listener.runs.ended(outcome.existingId);
+      if (outcome.existingPlacement !== 'blocked') this.#listener.mayNeedHandler(group.name, outcome.existingId);
     }
     if (!('placement' in outcome)) return;
     this.#listener.runs.admitted(admit);
@@ -216,8 +219,10 @@ export class FollowCommits {
     if (!runsAgain) group.places.ended(execution.id);
     if (!runsAgain && execution.policy.step) this.#listener.stepEnded(execution, next.state, end);
     if (!runsAgain) this.#listener.runs.ended(execution.id, { execution, finish: { next, at, end } });
-    else if ((outcome.waitingUntil ?? heldByKeyUntil) !== heldByKeyUntil)
+    else if (!isReturned && (outcome.waitingUntil ?? heldByKeyUntil) !== heldByKeyUntil)
       this.#listener.runs.waiting(execution.id, sleeps);
+    if (!runsAgain && next.state !== 'SUCCEEDED' && execution.policy.handlers !== undefined)
+      this.#listener.mayNeedHandler(group.name, execution.id, execution);
     if (!runsAgain && next.state === 'CANCELLED' && leavesHold(execution.policy.limitKey, execution.attempt))
       this.#listener.keyHeld();
     if (outcome.holdsKey)
@@ -259,6 +264,7 @@ export class FollowCommits {
       if (owedTo !== undefined) this.#listener.resultOwed(owedTo, id);
       this.#listener.runs.ended(id);
       this.#listener.queuedEnded(id);
+      if (attempts !== undefined || failedType !== undefined) this.#listener.mayNeedHandler(nodeGroup, id);
       if (attempts !== undefined && group.keyLimits !== undefined) this.#listener.keyHeld();
     }
     for (const { id } of outcome.cancelling) {

@@ -6,6 +6,7 @@
  * nevertheless, such as from another group, is refused (core/history/erased-work.ts).
  */
 import { builtInTypes } from '../../../../shared/job/built-in-jobs.ts';
+import type { AnnouncedHandlers } from '../failure-handlers/announced-handlers.ts';
 import type { FailureHandlers } from '../failure-handlers/failure-handlers.ts';
 import type { Ownership } from '../../core/ownership/ownership.ts';
 import { partPages } from '../../core/queue/part-pages.ts';
@@ -22,6 +23,7 @@ export interface EraseDeps {
   ownership: Pick<Ownership, 'require'>;
   repairLocks: RepairLocks;
   failureHandlers: Pick<FailureHandlers, 'pass' | 'handledUntil'>;
+  announcedHandlers: Pick<AnnouncedHandlers, 'mayStart'>;
 }
 
 export interface EraseOptions {
@@ -51,7 +53,7 @@ export async function eraseRuns(
   const { nodeGroup } = options;
   const hasFailed = ({ state }: InstanceRow): boolean => state === 'FAILED' || state === 'LOST';
   // A handler gets the payload and the error of its run.
-  if (options.withCopies || runs.some(hasFailed)) await failureHandlers.pass();
+  if (options.withCopies || runs.some((run) => hasFailed(run) || run.handlers?.onCancel)) await failureHandlers.pass();
   const handledUntil = failureHandlers.handledUntil(nodeGroup);
   return deps.repairLocks.runForFilter({ nodeGroup, taskId: '' }, async (lock) => {
     const review = async (run: InstanceRow): Promise<Erasure> => {
@@ -65,6 +67,7 @@ export async function eraseRuns(
       const below: End[][] = [];
       for (const each of family.values()) {
         if (hasFailed(each) && each.endedAt > handledUntil) return spared('its failure handler may not have started');
+        if (deps.announcedHandlers.mayStart(each)) return spared('its handler may not have started');
         if (each.endedAt === 0) return spared('it has a retry or a failure handler that has not ended');
         const parts = await runsBelow(deps, each, options);
         if (await isAnyLive(deps, [...parts, each]))

@@ -1,36 +1,30 @@
 /**
- * Starts one job for each run that ends FAILED or LOST in a group with a failure handler.
+ * Starts one job for each run that ends FAILED or LOST in a group with a failure handler in the catalog.
  *
  * A pass reads the ends since the group's watermark, admits a job for each under an id that is derived from the run, and
  * then moves the watermark, fenced. After a crash in between, the next owner finds these ids taken. A refusal, such as for
  * a full backlog, holds the watermark of that group only. A pass that finds nothing moves it in memory.
  */
-import { type Failure, failureInput } from '../../../../shared/definitions/failure.ts';
-import { rulesIn } from '../../../../shared/job/rules/run-rules.ts';
-import type { JobRules } from '../../../../shared/job/rules/type-rules.ts';
-import { shownState } from '../../core/queue/stored-journal.ts';
 import { messageOf } from '../../../../shared/errors/lts-error.ts';
-import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
 import type { FailureHandler__Output } from '../../../../shared/grpc/generated/lts/v1/FailureHandler.ts';
-import { errorOf } from '../../../../shared/grpc/submit-refusal.ts';
-import { derivedId } from '../../../../shared/ids.ts';
 import { LogThrottle } from '../../../../shared/log/log-throttle.ts';
 import type { Logger } from '../../../../shared/log/logger.ts';
 import type { Clock } from '../../../../shared/time/clock.ts';
-import type { Admission } from '../../core/admit/admission.ts';
 import type { CommitPipeline } from '../../core/queue/commit-pipeline.ts';
 import type { OwnedGroups, OwnedPartition } from '../../core/queue/owned-groups.ts';
 import { failedStates } from '../../core/reads/failure-cause.ts';
 import { runPages } from '../../store/find-runs.ts';
 import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 import type { Catalog, DocumentKind, Entry } from '../../store/catalog/catalog.ts';
+import type { AnnouncedHandlers } from './announced-handlers.ts';
+import { admitHandler, type HandlerJobDeps } from './handler-job.ts';
 
-export interface FailureHandlerDeps {
-  store: WithStatus<'listChunks' | 'findInstance' | 'listInstances'>;
+export interface FailureHandlerDeps extends HandlerJobDeps {
+  store: HandlerJobDeps['store'] & WithStatus<'listInstances'>;
+  announcedHandlers: Pick<AnnouncedHandlers, 'pass' | 'held'>;
   catalog: Catalog;
   groups: Pick<OwnedGroups, 'partitions' | 'partitionOf'>;
   pipeline: Pick<CommitPipeline, 'barrier'>;
-  admission: Pick<Admission, 'submit'>;
   clock: Clock;
   log: Logger;
 }
@@ -66,13 +60,6 @@ const lagMs = 2_000;
 const maxUnsavedMs = 3_600_000;
 /** Number of runs whose jobs are in memory at the same time. */
 const pageSize = 50;
-/** Maximum length of the message. */
-const maxMessageLength = 8_000;
-
-/** Returns the id of the job that handles the failure of an ended run. */
-export function handlerIdOf({ id, endedAt }: Pick<InstanceRow, 'id' | 'endedAt'>): string {
-  return derivedId(`failure of ${id}`, endedAt);
-}
 
 /** Returns the handlers by group and type. Of two entries for one type, the first by name counts. */
 export function handlersByGroup(catalog: Catalog): Map<string, Handlers> {
@@ -112,10 +99,15 @@ export class FailureHandlers {
   }
 
   /**
-   * Handles the failures that were stored before the call, and resolves with the number of jobs that it has admitted. Reads
-   * nothing if this tracker knows no handler. Never rejects.
+   * Handles the failures and cancels that were stored before the call, also by announced handlers, and resolves with the
+   * number of jobs that it has admitted. Reads nothing if this tracker knows no handler. Never rejects.
    */
-  pass(): Promise<number> {
+  async pass(): Promise<number> {
+    const [declared, announced] = await Promise.all([this.#passDeclared(), this.#deps.announcedHandlers.pass()]);
+    return declared + announced;
+  }
+
+  #passDeclared(): Promise<number> {
     const { catalog } = this.#deps;
     if (catalog.entries('handler').size + catalog.documents(watermarks).size + this.#progress.size === 0)
       return Promise.resolve(0);
@@ -137,7 +129,9 @@ export class FailureHandlers {
 
   /** Returns the groups whose failures wait for their handlers, with the reason. */
   held(): { nodeGroup: string; refusal: string }[] {
-    return [...this.#progress].flatMap(([nodeGroup, { refusal }]) => (refusal ? [{ nodeGroup, refusal }] : []));
+    const all = [...this.#progress].flatMap(([nodeGroup, { refusal }]) => (refusal ? [{ nodeGroup, refusal }] : []));
+    const byGroup = new Map([...this.#deps.announcedHandlers.held(), ...all].map((each) => [each.nodeGroup, each]));
+    return [...byGroup.values()];
   }
 
   /** Returns the time up to which no failure of a group waits for its handler. */
@@ -183,11 +177,13 @@ export class FailureHandlers {
     const from = Math.min(Math.max(progress.readUntil, Math.min(...since.values())), startedAt);
     let admitted = 0;
     const handle = async (run: InstanceRow): Promise<void> => {
-      const type = [run.type, '*'].find((each) => (since.get(each) ?? Infinity) <= run.endedAt);
+      // An announced handler goes before one for all types.
+      const types = run.handlers?.onFailure ? [run.type] : [run.type, '*'];
+      const type = types.find((each) => (since.get(each) ?? Infinity) <= run.endedAt);
       const handler = handlers.get(type ?? '')?.value;
       // A handler could undo the same work a second time.
-      if (!handler || run.endCause === 'END_CAUSE_UNDONE' || progress.done.has(run.id)) return;
-      if (await this.#admit(run, handler)) admitted++;
+      if (!handler || run.endCause === 'END_CAUSE_UNDONE' || run.skipsHandlers || progress.done.has(run.id)) return;
+      if (await admitHandler(this.#deps, run, handler, (error) => this.#logFailure(error))) admitted++;
       progress.done.set(run.id, run.endedAt);
     };
     let readUntil = Math.max(from, startedAt - lagMs);
@@ -212,45 +208,6 @@ export class FailureHandlers {
     progress.readUntil = readUntil;
     for (const [id, endedAt] of progress.done) if (endedAt < readUntil) progress.done.delete(id);
     return admitted;
-  }
-
-  /** Returns false if the run needs no further job. Throws if the job is refused for now. */
-  async #admit(run: InstanceRow, handler: FailureHandler__Output): Promise<boolean> {
-    const { store, admission } = this.#deps;
-    const id = handlerIdOf(run);
-    if ((await store.status.findInstance({ id })) !== undefined) return false;
-    const { job: bytes, runState } = (await store.status.findInstance({ id: run.id })) ?? {};
-    const job = bytes && decodeJob(bytes);
-    // A step in another group has no parent. A handler stays one after its entry has changed.
-    if (!job || job.root_run || Object.hasOwn(job.inputs, failureInput)) return false;
-    const failure: Failure = {
-      instance_id: run.id,
-      task_id: run.taskId,
-      type: run.type,
-      state: run.state as Failure['state'],
-      attempt: run.attempts,
-      message: run.message.slice(0, maxMessageLength),
-      scheduled_time: run.scheduledAt,
-      ...(await shownState(store, { id: run.id, runState })),
-      ...(handler.type === '*' && { undoes: false }),
-      ...(typeof handler.undoes === 'boolean' && { undoes: handler.undoes }),
-    };
-    const { payload, whole_payload, content_type, ext_params, trace_parent, trace_state, limit_key } = job;
-    const { node_group, handler_type: type } = handler;
-    const inputs = { [failureInput]: JSON.stringify(failure) };
-    const name = { instance_id: id, task_id: `failure:${run.id}`, node_group, type };
-    const content = { payload, whole_payload, content_type, ext_params, inputs, trace_parent, trace_state };
-    const [result = {}] = await admission.submit(
-      [encodeJob({ ...name, ...content, limit_key, ...(rulesIn(handler) as JobRules) })],
-      false,
-      'scheduler',
-    );
-    const error = errorOf(result, ` (the failure handler of run ${run.id})`);
-    if (error === undefined) return true;
-    // An id that is older than the retention is refused for good.
-    if (error.reason === 'INVALID_ARGUMENT') this.#logFailure(error);
-    else if (error.reason !== 'INSTANCE_ID_CONFLICT') throw error;
-    return false;
   }
 
   #logFailure(error: unknown): void {

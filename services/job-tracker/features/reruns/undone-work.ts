@@ -3,7 +3,7 @@
  * whether it does, is an obstacle to going on. `undoes` counts from the definition that ran and from the current one, so that it can be
  * set after the failure. If they disagree, true wins.
  */
-import { type Failure, failureInput } from '../../../../shared/definitions/failure.ts';
+import { cancelledSuffix, type Failure, failureInput } from '../../../../shared/definitions/failure.ts';
 import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
 import type { FailureHandler } from '../../../../shared/grpc/generated/lts/v1/FailureHandler.ts';
 import type { Job, Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
@@ -13,6 +13,7 @@ import { obstacle, type PlanRow } from '../../../../shared/rerun/plan.ts';
 import type { ObstacleStore } from '../../core/history/done-work.ts';
 import { hasParts } from '../../core/queue/part-pages.ts';
 import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import { wantsCleanUp } from '../failure-handlers/handler-job.ts';
 import { jobOf } from '../waiting/run-state.ts';
 
 /** A job or the job of a step, as its schedule has it now. Missing without a schedule. */
@@ -99,14 +100,19 @@ export function fromStepOptions(names: readonly string[]): string {
   return names.map((name) => `--from-step ${name}`).join(' ');
 }
 
-/** Reviews the failure handler of a run, if the run has work that a rerun would keep. */
+/** Reviews the failure handler or the cancel handler of a run, if the run has work that a rerun would keep. */
 export async function reviewHandler(
   store: ObstacleStore,
   catalog: HandlerEntries,
   row: InstanceRow,
 ): Promise<PlanRow[]> {
+  const hasWork = async (): Promise<boolean> =>
+    Boolean(row.runState?.checkpoint) || hasParts(store, row, ['SUCCEEDED']);
+  // Its job may still wait for the parts to stop, and then runs before the retry.
+  if (wantsCleanUp(row) && !jobOf(row).root_run)
+    return obstacle('CHANGED', (await hasWork()) && `its cancel handler ${row.type}${cancelledSuffix} ${undoneText}`);
   const handler = await store.status.findInstance({ nodeGroup: row.nodeGroup, taskId: `failure:${row.id}` });
-  if (!handler || !(row.runState?.checkpoint || (await hasParts(store, row, ['SUCCEEDED'])))) return [];
+  if (!handler || !(await hasWork())) return [];
   const entries = [...catalog.entries('handler').values()]
     .map(({ value }) => value)
     .filter((each) => each.node_group === row.nodeGroup && each.handler_type === handler.type);

@@ -50,7 +50,7 @@ export async function cancelMany(deps: CancelManyDeps, request: CancelJobsReques
   // A hold ends with its run. Cancelling it alone would release that run.
   const fitting = page.rows.filter((row) => fits(row) && !(row.parent !== undefined && isHoldPart(row.taskId)));
   const found = await new RowMatcher(deps.store, request).all(fitting, deps.clock.now());
-  const rows = request.dry_run ? found : await cancelAll(deps, partition, found);
+  const rows = request.dry_run ? found : await cancelAll(deps, partition, found, request.skip_handlers);
   return { rows, nextToken: page.nextToken };
 }
 
@@ -76,12 +76,14 @@ async function cancelAll(
   { cancellation, clock }: CancelManyDeps,
   partition: number,
   rows: readonly InstanceRow[],
+  skipsHandlers: boolean,
 ): Promise<InstanceRow[]> {
   const at = clock.now();
+  const cancel = { kind: 'cancel', partition, at, ...(skipsHandlers && { skipsHandlers }) } as const;
   const done = await Promise.all(
     rows.toReversed().map(async (row): Promise<InstanceRow[]> => {
       const { id, nodeGroup } = row;
-      const { cancelled, cancelling } = await cancellation.apply({ kind: 'cancel', partition, nodeGroup, id, at });
+      const { cancelled, cancelling } = await cancellation.apply({ ...cancel, nodeGroup, id });
       if (cancelled.length > 0) return [{ ...row, state: 'CANCELLED', endedAt: at }];
       // Jobs that ended after they were read are left out.
       return cancelling.length > 0 ? [{ ...row, state: 'CANCELLING' }] : [];

@@ -31,6 +31,7 @@ export interface InstanceColumns
   inBackoff: number | boolean | null;
   /** A JSON object. */
   dismissal: string | null;
+  skipsHandlers: number | boolean | null;
   job: Buffer | null;
 }
 
@@ -68,6 +69,8 @@ export function toInstanceRow(
   if (policy.origin !== undefined) row.origin = policy.origin;
   if (policy.inherited !== undefined) row.inherited = policy.inherited;
   if (policy.fromType !== undefined) row.fromType = policy.fromType;
+  if (policy.handlers !== undefined) row.handlers = policy.handlers;
+  if (data.skipsHandlers) row.skipsHandlers = true;
   if (policy.inheritsAtMostOnce) row.inheritsAtMostOnce = true;
   if (policy.maxParallel !== undefined) row.maxParallel = policy.maxParallel;
   if (policy.step) row.step = true;

@@ -143,3 +143,12 @@ export function planHurry(
   const priority = keepsOrder && run.attempts === 0 ? run.priority : urgentPriority;
   return placement === run.placement && priority === run.priority ? undefined : { placement, priority };
 }
+
+/** Plans a `Hurry` with `onlyWakes`. Undefined if nothing changes. */
+export function planWake(
+  run: { placement: QueuedPlacement; priority: number; dueAt: number },
+  key: string | undefined,
+): ReturnType<typeof planHurry> {
+  if (run.placement !== 'waiting' || run.dueAt >= heldUntil) return undefined;
+  return { placement: key === undefined ? 'ready' : 'heldByKey', priority: run.priority };
+}

@@ -8,7 +8,7 @@ import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
 import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.ts';
 import { retryLawOf } from '../../../../shared/job/ends/retry-delay.ts';
 import { type RuleName, ruleNames, setsRule } from '../../../../shared/job/rules/run-rules.ts';
-import { type JobRules, withoutZeroRules } from '../../../../shared/job/rules/type-rules.ts';
+import { type DeclaredRules, type JobRules, withoutZeroRules } from '../../../../shared/job/rules/type-rules.ts';
 import type { RunPolicy } from '../queue-rows.ts';
 
 /** The bits of `RunPolicy.open`. They are stored, so they must not change. */
@@ -49,13 +49,18 @@ export function passesAtMostOnce(policy: Partial<RunPolicy>): boolean {
 }
 
 /** The last result, which many runs in a row may share. */
-let last: { policy: RunPolicy; rules: JobRules; filled: RunPolicy } | undefined;
+let last: { policy: RunPolicy; rules: DeclaredRules; filled: RunPolicy } | undefined;
 
 /** Returns the policy with these rules of its type, or the same object if that changes nothing. */
-export function withTypeRules(policy: RunPolicy, rules: JobRules | undefined): RunPolicy {
-  if (rules === undefined || !policy.open) return policy;
-  if (last?.policy !== policy || last.rules !== rules) last = { policy, rules, filled: fill(policy, rules) };
+export function withTypeRules(policy: RunPolicy, rules: DeclaredRules | undefined): RunPolicy {
+  if (rules === undefined) return policy;
+  if (last?.policy !== policy || last.rules !== rules)
+    last = { policy, rules, filled: withHandlers(policy.open ? fill(policy, rules) : policy, rules) };
   return last.filled;
+}
+
+function withHandlers(policy: RunPolicy, { handlers }: DeclaredRules): RunPolicy {
+  return policy.parent !== undefined || isDeepStrictEqual(handlers, policy.handlers) ? policy : { ...policy, handlers };
 }
 
 function fill(policy: RunPolicy, rules: JobRules): RunPolicy {

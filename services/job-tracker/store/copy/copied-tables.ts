@@ -98,10 +98,11 @@ export const copiedTables: readonly CopiedTable[] = [
       ['type', 'text'],
       ['policy', 'text'],
       ['is_erased', 'int', 'is_erased <> 0'],
+      ['skips_handlers', 'int', 'skips_handlers <> 0'],
       ['job', 'bytea'],
     ],
     select: `SELECT seq, created_at, due_at, uuid(id), group_id, priority, client_id, answer, uuid(related_id), task_id, type, policy,
-        erased_of(policy), job
+        erased_of(policy), skips_handlers, job
       FROM instance i WHERE NOT (${isLiveSchedule})`,
   },
   {

@@ -147,6 +147,7 @@ const ownFields = Object.keys({
   unbegunAttempts: true,
   wasLostAhead: true,
   fromType: true,
+  handlers: true,
   inheritsAtMostOnce: true,
   maxParallel: true,
   placement: true,

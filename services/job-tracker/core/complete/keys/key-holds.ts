@@ -104,7 +104,7 @@ export class KeyHolds implements PartitionListener {
       try {
         const stoppingId = await this.#stillLives(awaitedByRun.get(hold.id));
         if (stoppingId === undefined && (await this.#passOnIfLive(hold))) continue;
-        const liveId = stoppingId ?? (await this.#findLiveBelow(hold.id));
+        const liveId = stoppingId ?? (await this.findLiveBelow(hold.id));
         if (liveId === undefined) freed.push(this.#free(hold));
         else this.#awaited.set(liveId, hold.id);
       } catch (error) {
@@ -139,8 +139,8 @@ export class KeyHolds implements PartitionListener {
     return run?.state === 'CANCELLING' ? id : undefined;
   }
 
-  /** Returns the id of a live step or part below an ended run, at any depth and in any group. */
-  async #findLiveBelow(id: string): Promise<string | undefined> {
+  /** Returns the id of a live step or part below an ended run, at any depth and in any group, and cancels what is left. */
+  async findLiveBelow(id: string): Promise<string | undefined> {
     const { store } = this.#deps;
     const run = await store.status.findInstance({ id });
     if (run === undefined) return undefined;
@@ -162,7 +162,7 @@ export class KeyHolds implements PartitionListener {
     for (const { id } of live) if ((await this.#deps.store.status.findInstance({ id }))?.endedAt === 0) return id;
     for (const run of runs) {
       const mayHaveLiveParts = ownsParts({ policy: run }) && run.attempts > 0 && run.state !== 'SUCCEEDED';
-      const liveId = mayHaveLiveParts ? await this.#findLiveBelow(run.id) : undefined;
+      const liveId = mayHaveLiveParts ? await this.findLiveBelow(run.id) : undefined;
       if (liveId !== undefined) return liveId;
     }
     return undefined;

@@ -1,3 +1,4 @@
+import { cleanUpPrefix } from '../../../../../shared/definitions/failure.ts';
 import { neverAt } from '../../../../../shared/schedule/never.ts';
 import type { ExplainInstanceResponse } from '../../../../../shared/grpc/generated/lts/v1/ExplainInstanceResponse.ts';
 import type { WaitCause } from '../../../../../shared/grpc/generated/lts/v1/WaitCause.ts';
@@ -17,6 +18,7 @@ import { partsTask } from '../../../store/task-key.ts';
 import type { InstanceRow } from '../../../store/status-store.ts';
 import type { Scheduler } from '../../../features/schedules/firing/scheduler.ts';
 import type { Calendars } from '../../../features/schedules/calendars/calendars.ts';
+import type { AnnouncedHandlers } from '../../../features/failure-handlers/announced-handlers.ts';
 import { explainCalendar } from './explain-calendar.ts';
 import { explainBatchLimit, explainTypeInKey, explainTypeLimit } from './explain-own-limits.ts';
 import { explainKey } from './explain-key.ts';
@@ -40,6 +42,7 @@ export interface ExplainDeps extends FindDeps {
   directory: WorkerDirectory;
   scheduler: Pick<Scheduler, 'unheldRuns'>;
   calendars: Calendars;
+  announcedHandlers: Pick<AnnouncedHandlers, 'awaitedBy'>;
 }
 
 /** Explains why the instance, or the newest one of the task, does not run or does not end. */
@@ -65,6 +68,9 @@ export async function explainTarget(deps: ExplainDeps, request: Target): Promise
       state: `INSTANCE_STATE_${state}`,
       causes: [explainTracker(ownership, nodeGroup)],
     };
+  const cancelled = deps.announcedHandlers.awaitedBy(instance);
+  if (cancelled !== undefined)
+    return { instance_id: instance.id, state: `INSTANCE_STATE_${state}`, causes: [explainCleanUp(cancelled)] };
   const unheldRuns = scheduler.unheldRuns(nodeGroup, instance.taskId);
   const answer = await explainInstance(store, instance, groups, directory.ofGroup(nodeGroup), unheldRuns, clock);
   const run = groups.executions.get(instance.id);
@@ -81,6 +87,13 @@ export async function explainTarget(deps: ExplainDeps, request: Target): Promise
         ...explainShardLimit(job),
       ];
   return causes.length === 0 ? answer : { ...answer, causes };
+}
+
+function explainCleanUp(runId: string): WaitCause {
+  return {
+    reason: 'WAIT_REASON_SAME_TASK_RUNNING',
+    message: `it waits until the parts of run ${runId} have stopped, and its cancel handler (task ${cleanUpPrefix}${runId}) has ended`,
+  };
 }
 
 /** Explains a store that stops all work. Returns undefined if it works. */

@@ -106,3 +106,6 @@ ALTER TABLE lts.ended ADD COLUMN lines text;
 -- A row with values of a run's feed has the number of its last value in the attempt. It is no log line.
 ALTER TABLE lts.log ADD COLUMN emitted int;
 CREATE INDEX log_feed ON lts.log (id, attempt, emitted) WHERE emitted IS NOT NULL;
+
+-- Whether a cancel has said that the run gets no handler.
+ALTER TABLE lts.instance ADD COLUMN skips_handlers boolean;

@@ -58,7 +58,7 @@ const columns = `i.seq, i.id, g.name AS "nodeGroup", i.task_id AS "taskId", i.ty
   coalesce(k.node_id, (SELECT node_id FROM lts.worker WHERE worker_id = e.worker_id AND e.outcome IS NOT NULL)) AS "lastWorker",
   coalesce(e.message, (SELECT a.message FROM lts.attempt a WHERE a.id = i.id ORDER BY a.attempt DESC LIMIT 1)) AS message,
   CASE WHEN l.attempts > 0 THEN (SELECT a.end_cause FROM lts.attempt a WHERE a.id = i.id ORDER BY a.attempt DESC LIMIT 1) ELSE e.end_cause END AS "endCause",
-  ${isInBackoff} AS "inBackoff", e.dismissal`;
+  ${isInBackoff} AS "inBackoff", e.dismissal, i.skips_handlers AS "skipsHandlers"`;
 
 /** OFFSET 0 forces the planner to fetch rows by key, whatever the statistics say. */
 const joins = `JOIN lts.node_group g USING (group_id)

@@ -55,10 +55,10 @@ export async function renewTimePartition(
       await run('ROLLBACK');
       return isTooMuch ? 'alive' : 'busy';
     }
-    // A run may have been erased since it was copied.
+    // A run may have been erased or cancelled since it was copied.
     await run(
-      `UPDATE lts.instance_${name}_new n SET job = i.job, policy = i.policy, is_erased = i.is_erased FROM lts.instance_${name} i
-      WHERE i.id = ANY ($1::uuid[]) AND n.id = i.id AND n.policy IS DISTINCT FROM i.policy`,
+      `UPDATE lts.instance_${name}_new n SET job = i.job, policy = i.policy, is_erased = i.is_erased, skips_handlers = i.skips_handlers
+      FROM lts.instance_${name} i WHERE i.id = ANY ($1::uuid[]) AND n.id = i.id AND (n.policy IS DISTINCT FROM i.policy OR i.skips_handlers)`,
       ids,
     );
     for (const table of ofBegun)

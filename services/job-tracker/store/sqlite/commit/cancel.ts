@@ -15,6 +15,7 @@ export function cancel(w: WriterState, t: Cancel): CancelOutcome {
   if (t.id !== undefined) cancelInstance(w, t, t.id, groupId, outcome);
   else if (t.taskId !== undefined && areTooMany(w, groupId, t.taskId, t)) outcome.many = true;
   else if (t.taskId !== undefined) cancelTask(w, t, t.taskId, groupId, outcome);
+  if (t.skipsHandlers) for (const { seq } of [...outcome.cancelled, ...outcome.cancelling]) w.sql.skipHandlers.run(seq);
   return outcome;
 }
 

@@ -1,4 +1,4 @@
-import { planHurry } from '../../common/key-turn.ts';
+import { planHurry, planWake } from '../../common/key-turn.ts';
 import { heldByKeyUntil, type Hurry, type HurryOutcome } from '../../key-store.ts';
 import { heldUntil } from '../../schedule-store.ts';
 import { rulesOfKey } from './key-turns.ts';
@@ -22,7 +22,8 @@ export function hurry(w: WriterState, t: Hurry): HurryOutcome {
     limitKey === undefined || flagsOf(w, seq)?.isHandedOver
       ? {}
       : rulesOfKey(w, groupId, limitKey, w.keys.stored.get(groupId, limitKey)).limits;
-  const plan = planHurry({ placement, priority, attempts: counts.attempts }, limits);
+  const run = { placement, priority, attempts: counts.attempts, dueAt } as const;
+  const plan = t.onlyWakes ? planWake(run, limitKey) : planHurry(run, limits);
   if (plan === undefined) return unchanged;
   if (t.checkpoint && w.states.replaceCheckpoint.run({ seq, ...t.checkpoint }).changes === 0) return unchanged;
 

@@ -35,6 +35,7 @@ export function prepareWriterSql(db: Database): WriterSql {
     answered: run('UPDATE instance SET answer = ?, related_id = ? WHERE seq = ?'),
     setPriority: run('UPDATE instance SET priority = ? WHERE seq = ?'),
     setPolicy: run('UPDATE instance SET policy = ? WHERE seq = ?'),
+    skipHandlers: run('UPDATE instance SET skips_handlers = 1 WHERE seq = ?'),
     setDue: run('UPDATE instance SET due_at = ? WHERE seq = ?'),
     removeInstance: run('DELETE FROM instance WHERE seq = ?'),
     typeOf: db.prepare<[number], string>('SELECT type FROM instance WHERE seq = ?').pluck(),
@@ -184,6 +185,7 @@ type RunName =
   | 'answered'
   | 'setPriority'
   | 'setPolicy'
+  | 'skipHandlers'
   | 'setDue'
   | 'removeInstance'
   | 'addTask'

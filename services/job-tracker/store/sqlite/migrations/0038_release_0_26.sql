@@ -76,3 +76,6 @@ ALTER TABLE ended ADD COLUMN lines TEXT;
 -- A row with values of a run's feed has the number of its last value in the attempt. It is no log line.
 ALTER TABLE log ADD COLUMN emitted INTEGER;
 CREATE INDEX log_feed ON log (seq, attempt, emitted) WHERE emitted IS NOT NULL;
+
+-- Whether a cancel has said that the run gets no handler.
+ALTER TABLE instance ADD COLUMN skips_handlers INTEGER;

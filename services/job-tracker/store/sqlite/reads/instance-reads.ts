@@ -59,7 +59,7 @@ const columns = `i.seq, i.id, g.name AS nodeGroup, i.task_id AS taskId, i.type, 
   coalesce(k.node_id, (SELECT node_id FROM worker WHERE worker_id = e.worker_id)) AS lastWorker,
   coalesce(e.message, (SELECT a.message FROM attempt a WHERE a.seq = i.seq ORDER BY a.attempt DESC LIMIT 1)) AS message,
   CASE WHEN e.seq IS NULL THEN (SELECT a.end_cause FROM attempt a WHERE a.seq = i.seq ORDER BY a.attempt DESC LIMIT 1) ELSE e.end_cause END AS endCause,
-  w.in_backoff AS inBackoff, e.dismissal`;
+  w.in_backoff AS inBackoff, e.dismissal, i.skips_handlers AS skipsHandlers`;
 
 const joins = `JOIN node_group g ON g.group_id = i.group_id
   LEFT JOIN ended e ON e.seq = i.seq

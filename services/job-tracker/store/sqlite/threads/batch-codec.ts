@@ -143,6 +143,7 @@ export class BatchPacker {
         this.#strings.push(t.id ?? t.taskId ?? '');
         this.numbers.push(this.name(t.nodeGroup), t.id !== undefined ? 0 : t.taskId !== undefined ? 1 : 2, t.at);
         this.numbers.push(t.as === undefined ? 0 : stateCodes[t.as.state], endCauseCode(t.as?.endCause));
+        this.numbers.push(t.skipsHandlers ? 1 : 0);
         if (t.as !== undefined) this.#strings.push(t.as.message);
         this.bound(t);
         break;
@@ -384,6 +385,7 @@ export class BatchReader {
       partition,
       nodeGroup,
       at,
+      ...(this.number() === 1 && { skipsHandlers: true }),
       ...(by === 0 ? { id: text } : by === 1 ? { taskId: text } : {}),
       ...(as === 0
         ? {}

@@ -20,6 +20,9 @@ BEGIN
           p_fence => (v_args ->> 'fence')::bigint, p_sequence => (v_args ->> 'sequence')::bigint, p_value => t.value);
       END IF;
     WHEN 'cancel' THEN
+      IF v_args ? 'skipsHandlers' THEN
+        PERFORM own.skip_handlers(t.part, p_group, v_id, CASE WHEN v_id IS NULL THEN v_task END);
+      END IF;
       IF v_id IS NULL AND (v_args #>> '{bound,max}')::int > 0 THEN
         RETURN QUERY SELECT * FROM own.cancel_task(t.ord, t.part, p_group, v_task, v_at, own.owed_number(t.ord),
           p_most => (v_args #>> '{bound,max}')::int, p_halted => (v_args #>> '{bound,halted}')::boolean);
@@ -54,7 +57,7 @@ BEGIN
     WHEN 'freeKey' THEN
       PERFORM own.free_key(t.part, p_group, p_key => v_args ->> 'key', p_id => v_id, p_if_outlives_parts => v_args ? 'ifOutlivesParts');
     WHEN 'hurry' THEN
-      RETURN QUERY SELECT * FROM own.hurry(t.ord, t.part, p_group, v_id, v_at, p_checkpoint => v_args -> 'checkpoint');
+      RETURN QUERY SELECT * FROM own.hurry(t.ord, t.part, p_group, v_id, v_at, p_checkpoint => v_args -> 'checkpoint', p_only_wakes => v_args ? 'onlyWakes');
     WHEN 'message' THEN
       RETURN QUERY SELECT * FROM own.send_message(t.ord, t.part, p_group, v_id,
         p_name => v_args ->> 'name', p_message_id => v_args ->> 'messageId', p_value => t.value, p_at => v_at,

@@ -1,5 +1,5 @@
 -- Moves a queued run to the front, as planHurry of common/key-turn.ts says.
-CREATE FUNCTION own.hurry(p_ord int, p_part int, p_group int, p_id uuid, p_at bigint, p_checkpoint jsonb) RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
+CREATE FUNCTION own.hurry(p_ord int, p_part int, p_group int, p_id uuid, p_at bigint, p_checkpoint jsonb, p_only_wakes boolean) RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
 DECLARE
   v_run lts.live;
   v_keeps_order boolean;
@@ -16,6 +16,13 @@ BEGIN
   SELECT v_run.limit_key IS NOT NULL AND in_order AND v_run.state <> ${READY}, paused INTO v_keeps_order, v_is_held FROM own.key_limits(p_group, v_run.limit_key);
   v_is_held := (v_is_held OR v_keeps_order) AND v_run.is_handed_over IS NULL;
   v_priority := CASE WHEN v_keeps_order AND v_run.attempts = 0 THEN v_run.priority ELSE -2147483648 END;
+  IF p_only_wakes THEN
+    IF v_run.state = ${READY} OR v_run.due_at >= own.end_of_time() THEN
+      RETURN;
+    END IF;
+    v_is_held := v_run.limit_key IS NOT NULL;
+    v_priority := v_run.priority;
+  END IF;
   IF v_priority = v_run.priority AND (CASE WHEN v_is_held THEN v_run.due_at = own.held_by_key() ELSE v_run.state = ${READY} END) THEN
     RETURN;
   END IF;

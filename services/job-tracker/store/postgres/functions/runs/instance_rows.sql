@@ -4,7 +4,7 @@ CREATE FUNCTION own.instance_rows(p_ids uuid[], p_is_whole boolean) RETURNS TABL
   place bigint, seq bigint, id uuid, "nodeGroup" text, "taskId" text, type text, policy text, priority int, "createdAt" bigint, "dueAt" bigint,
   "scheduledAt" bigint, "endedAt" bigint, state int, attempts int, "retryTimes" int, "lostTimes" int, worker text, "assignedAt" bigint,
   "lastWorker" text, message text, job bytea, "isAsleep" boolean, signals text, checkpoint text, unseen text, "signalTimes" text, "endCause" smallint,
-  "inBackoff" boolean, dismissal text
+  "inBackoff" boolean, dismissal text, "skipsHandlers" boolean
 ) LANGUAGE plpgsql STABLE
 SET enable_seqscan = off SET enable_hashjoin = off SET enable_mergejoin = off SET plan_cache_mode = force_generic_plan SET jit = off
 SET max_parallel_workers_per_gather = 0 AS $$
@@ -18,7 +18,7 @@ BEGIN
       coalesce(e.result, e.message, (SELECT a.message FROM lts.attempt a WHERE a.id = i.id ORDER BY a.attempt DESC LIMIT 1)),
       CASE WHEN p_is_whole OR e.id IS NOT NULL THEN i.job END, s.*,
       CASE WHEN l.attempts > 0 THEN (SELECT a.end_cause FROM lts.attempt a WHERE a.id = i.id ORDER BY a.attempt DESC LIMIT 1) ELSE e.end_cause END,
-      l.in_backoff AND l.state = ${WAITING} AND l.due_at < own.end_of_time(), e.dismissal
+      l.in_backoff AND l.state = ${WAITING} AND l.due_at < own.end_of_time(), e.dismissal, i.skips_handlers
     FROM lts.instance i
       LEFT JOIN LATERAL (SELECT * FROM lts.ended WHERE id = i.id OFFSET 0) e ON true
       LEFT JOIN LATERAL (SELECT * FROM lts.live WHERE seq = i.seq OFFSET 0) l ON true
