@@ -64,15 +64,20 @@ func (t JobType[T]) Schedule(taskID string, payload T, options ...Option) Schedu
 // Handle registers the handler of this type, before Worker.Run. Returning nil is a success, and an error or a panic
 // uses a retry. Handle panics if the type has a handler already, or belongs to another group than the worker.
 func (t JobType[T]) Handle(w *Worker, handler func(context.Context, *Job[T]) error) {
+	t.addHandler(w, t.name, handler)
+	w.typeRules = append(w.typeRules, t.rules())
+}
+
+// addHandler registers a handler that gets the payloads of this type, under the name of a type.
+func (t JobType[T]) addHandler(w *Worker, name string, handler func(context.Context, *Job[T]) error) {
 	if t.group != w.group {
 		panic(fmt.Sprintf("lts: type %q belongs to group %q, but the worker to %q", t.name, t.group, w.group))
 	}
-	if w.handlers[t.name] != nil {
-		panic(fmt.Sprintf("lts: type %q has a handler already", t.name))
+	if w.handlers[name] != nil {
+		panic(fmt.Sprintf("lts: type %q has a handler already", name))
 	}
-	w.typeRules = append(w.typeRules, t.rules())
 	removed := removedBy(t.defaults)
-	w.handlers[t.name] = func(ctx context.Context, attempt *Attempt) error {
+	w.handlers[name] = func(ctx context.Context, attempt *Attempt) error {
 		payload, err := readPayload[T](attempt, removed)
 		if err != nil {
 			return err

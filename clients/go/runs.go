@@ -88,7 +88,18 @@ func (c *Client) Wait(ctx context.Context, run Run, result any) error {
 
 // Cancel cancels a run. The outcome tells whether it had ended before.
 func (c *Client) Cancel(ctx context.Context, run Run) (ltspb.CancelOutcome, error) {
-	request := &ltspb.CancelJobRequest{InstanceId: run.ID, NodeGroup: run.group, RequestId: run.requestID}
+	return c.cancel(ctx, run, false)
+}
+
+// CancelWithoutHandlers is Cancel, after which no handler of OnCancel or OnFailure runs.
+func (c *Client) CancelWithoutHandlers(ctx context.Context, run Run) (ltspb.CancelOutcome, error) {
+	return c.cancel(ctx, run, true)
+}
+
+func (c *Client) cancel(ctx context.Context, run Run, skipsHandlers bool) (ltspb.CancelOutcome, error) {
+	request := &ltspb.CancelJobRequest{
+		InstanceId: run.ID, NodeGroup: run.group, RequestId: run.requestID, SkipHandlers: skipsHandlers,
+	}
 	var reply ltspb.CancelJobResponse
 	// The id of a duplicate cancels nothing, because the run that absorbed it is another submitter's.
 	err := c.followingSubmit(ctx, run, func(Run) error {

@@ -47,6 +47,8 @@ type Worker struct {
 	handlers   map[string]Handler
 	typeRules  []*ltspb.TypeRules
 	middleware []func(Handler) Handler
+	// announced has what OnFailure and OnCancel add to typeRules.
+	announced []*ltspb.TypeRules
 	// hasDurableTypes is true once HandleDurable has added a handler.
 	hasDurableTypes bool
 }
@@ -71,6 +73,10 @@ func (w *Worker) Run(ctx context.Context) error {
 	if len(w.handlers) == 0 || w.options.Slots < 1 {
 		return errors.New("lts: a worker needs a handler and a slot")
 	}
+	typeRules, err := w.declaredRules()
+	if err != nil {
+		return err
+	}
 	handlers := maps.Clone(w.handlers)
 	for name := range handlers {
 		for _, wrap := range slices.Backward(w.middleware) {
@@ -80,7 +86,7 @@ func (w *Worker) Run(ctx context.Context) error {
 	host, _ := os.Hostname()
 	offer := &ltspb.TakeTasksRequest{
 		Types: slices.Sorted(maps.Keys(handlers)), Tags: append([]string{"lts.can:period"}, w.options.Tags...),
-		Shards: w.options.Shards, Release: w.options.Release, JournalChunks: w.hasDurableTypes, TypeRules: w.typeRules,
+		Shards: w.options.Shards, Release: w.options.Release, JournalChunks: w.hasDurableTypes, TypeRules: typeRules,
 		Lease: milliseconds(w.options.Lease), Wait: new(pollWait.Milliseconds()),
 		Host: sendable(host, 128), Pid: int32(os.Getpid()), Version: Version, ProcessId: newID(),
 	}

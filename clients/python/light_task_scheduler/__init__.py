@@ -20,6 +20,7 @@ if sys.version_info < (3, 15):
 from ._app.app import App
 from ._app.context import JobContext, current_job
 from ._app.feed import FeedItem
+from ._app.handlers import EndedRun
 from ._app.job import Job
 from ._app.limits import GroupLimits, KeyLimits, Limits, TypeLimits
 from ._app.live_schedules import Schedules, ScheduleStatus
@@ -40,9 +41,9 @@ from ._task import Period, Shard, Task
 from ._worker import Worker
 
 __all__ = [
-    "App", "BatchFailed", "Client", "DoNotRetry", "EndedParts", "FeedItem", "GroupLimits", "Job", "JobContext",
-    "JobFailed", "JobOptions", "JobResult", "KeyLimits", "Limits", "LtsError", "NewJob", "Part", "PartCounts",
-    "PartFailed", "PartResult", "Period", "Received", "RetryLater", "Run", "RunState", "RunStatus", "ScheduleStatus",
-    "Schedules", "Shard", "Sleep", "Step", "StepFailed", "StepOptions", "Stopped", "Suspended", "Task",
-    "TaskLogHandler", "TypeLimits", "Worker", "Workflow", "current_job",
+    "App", "BatchFailed", "Client", "DoNotRetry", "EndedParts", "EndedRun", "FeedItem", "GroupLimits", "Job",
+    "JobContext", "JobFailed", "JobOptions", "JobResult", "KeyLimits", "Limits", "LtsError", "NewJob", "Part",
+    "PartCounts", "PartFailed", "PartResult", "Period", "Received", "RetryLater", "Run", "RunState", "RunStatus",
+    "ScheduleStatus", "Schedules", "Shard", "Sleep", "Step", "StepFailed", "StepOptions", "Stopped", "Suspended",
+    "Task", "TaskLogHandler", "TypeLimits", "Worker", "Workflow", "current_job",
 ]  # fmt: skip

@@ -154,10 +154,10 @@ class Client:
         instance: Json = self.call("AdminService/GetInstance", {**self._name(instance_id), **fields})["instance"]
         return instance
 
-    def _cancel(self, instance_id: str) -> Json:
+    def _cancel(self, instance_id: str, skip_handlers: bool) -> Json:
         name = self._name(instance_id)
         group = name.get("node_group") or self._get(instance_id)["job"]["node_group"]
-        return self.call("JobService/CancelJob", {**name, "node_group": group})
+        return self.call("JobService/CancelJob", {**name, "node_group": group, "skip_handlers": skip_handlers})
 
     def _insert(self, db: object, job: Json) -> Json:
         """Like `submit`, in the transaction of `db`, and without a call."""

@@ -3,7 +3,7 @@
 import copy
 import functools
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING, Any, Unpack, cast
+from typing import TYPE_CHECKING, Any, Unpack, cast, overload
 
 from .._awaiting import resolve
 from .._durable.items import StepOptions
@@ -17,6 +17,7 @@ from .._ended_parts import PartResult
 from .._task import Task
 from .._threads import off_loop
 from .._values import Json, truncated_kind
+from .handlers import ended_run_of, wanted_arguments
 from .new_job import NewJob
 from .options import JobOptions, fields_of, step_fields
 from .run import Run, find_run, stored_run
@@ -111,17 +112,58 @@ class Job[**Arguments, Returned, Result]:
             raise ValueError(f"the result of {self.type} was truncated; store large data elsewhere")
         return cast(Result, self._signature.read_result(text))
 
+    @overload
+    def on_failure[Handler: Callable[..., object]](self, handler: Handler, /) -> Handler:
+        ...
+
+    @overload
+    def on_failure[Handler: Callable[..., object]](self, *, undoes: bool) -> Callable[[Handler], Handler]:
+        ...
+
+    def on_failure(self, handler: Any = None, /, *, undoes: bool | None = None) -> Any:
+        """Registers a function that runs as a job of its own after each run that ends FAILED or LOST.
+
+        It may be async, and takes an EndedRun and then any arguments of this job by their names. `undoes` says whether
+        it takes work back, so that a retry which keeps work needs `--force`.
+        """
+        if undoes is not None and not isinstance(undoes, bool):
+            raise TypeError(f"undoes is {undoes!r}; give True or False")
+        if handler is None:
+            return lambda function: self._add_handler(function, "failed", on_failure=True, on_failure_undoes=undoes)
+        return self._add_handler(handler, "failed", on_failure=True, on_failure_undoes=undoes)
+
+    def on_cancel[Handler: Callable[..., object]](self, handler: Handler, /) -> Handler:
+        """Like `on_failure`, for runs that had begun, and were cancelled or replaced. The task's next run waits."""
+        return self._add_handler(handler, "cancelled", on_cancel=True)
+
+    def _add_handler[Handler: Callable[..., object]](self, handler: Handler, end: str, **rules: bool | None) -> Handler:
+        handler_type = f"{self.type}.{end}"
+        if handler_type in self._app._runners:
+            raise ValueError(f"the type {handler_type} has a function already")
+        names = wanted_arguments(handler, self._signature, self.type)
+
+        def perform(task: Task) -> object:
+            ended, arguments = ended_run_of(task), self._signature.with_defaults(self._arguments_of(task))
+            return call_job(task, handler, (ended,), {name: arguments[name] for name in names})
+
+        self._app._runners[handler_type] = perform
+        self._app._type_rules[self.type].update({name: value for name, value in rules.items() if value is not None})
+        return handler
+
     def _new_job(self, args: Any, kwargs: Any) -> NewJob[Result]:
         return NewJob({**self._fields, **self._signature.write_arguments(args, kwargs)}, self._signature)
 
-    def _perform(self, task: Task) -> object:
+    def _arguments_of(self, task: Task) -> Json:
         try:
             if task.job.get("whole_payload") and not self._reads_part:
                 if unknown := self._signature.unknown_paths(task.payload, self._removed):
                     raise UnknownMembers(self.type, unknown)
-            arguments = self._signature.read_job(task.job, task.payload)
+            return self._signature.read_job(task.job, task.payload)
         except (TypeError, ValueError) as error:
             raise UnreadablePayload(f"the payload does not fit {self._fields['type']}: {error}") from error
+
+    def _perform(self, task: Task) -> object:
+        arguments = self._arguments_of(task)
         if self._step_options is None:
             result = call_job(task, self._function, (), arguments)
         else:

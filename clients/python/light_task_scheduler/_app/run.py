@@ -70,16 +70,17 @@ class Run[Result]:
             for item in await off_loop(reader.next_page):
                 yield item
 
-    def cancel(self) -> Json:
+    def cancel(self, *, skip_handlers: bool = False) -> Json:
+        """Cancels the run with its parts. With `skip_handlers`, no `on_cancel` and no `on_failure` runs for it."""
         try:
-            return self._client._cancel(self.instance_id)
+            return self._client._cancel(self.instance_id, skip_handlers)
         except LtsError as error:
             # This only waits for the relay. The run that absorbed a duplicate is another submitter's.
             self._followed_id(error)
-            return self._client._cancel(self.instance_id)
+            return self._client._cancel(self.instance_id, skip_handlers)
 
-    async def acancel(self) -> Json:
-        return await off_loop(self.cancel)
+    async def acancel(self, *, skip_handlers: bool = False) -> Json:
+        return await off_loop(lambda: self.cancel(skip_handlers=skip_handlers))
 
     def signal(self, name: str, value: object = "") -> None:
         """Stores a signal, and wakes the run if it sleeps. A value that is no text travels as JSON."""

@@ -54,12 +54,17 @@ def _signature_of(function: Callable[..., object]) -> inspect.Signature:
     return inspect.signature(function, annotation_format=annotationlib.Format.FORWARDREF)
 
 
+def parameter_names(function: Callable[..., object]) -> list[str]:
+    return list(_signature_of(function).parameters)
+
+
 class JobSignature:
     """The payload is a JSON object with a member for each argument."""
 
     def __init__(self, function: Callable[..., object]) -> None:
         self._function = function
         self._signature = _signature_of(function)
+        self.names = list(self._signature.parameters)
         self._globals = getattr(inspect.unwrap(function), "__globals__", {})
         for each in self._signature.parameters.values():
             if each.kind not in (each.POSITIONAL_OR_KEYWORD, each.KEYWORD_ONLY):
@@ -114,6 +119,11 @@ class JobSignature:
                 except (TypeError, ValueError) as further:
                     problems.append(str(further))
             raise TypeError("; ".join(problems[:2])) from error
+
+    def with_defaults(self, arguments: Json) -> Json:
+        bound = self._signature.bind(**arguments)
+        bound.apply_defaults()
+        return bound.arguments
 
     @property
     def only_optional_parameter(self) -> str:

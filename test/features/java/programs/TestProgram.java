@@ -42,6 +42,7 @@ public class TestProgram {
       .executionTimeout(Duration.ofHours(1)).with(job -> job.with(fields -> fields.setMaxLost(5)));
   static final JobType<Action> ONCE = JobType.of("once", Action.class).key(action -> "acme").with(job -> job.with(AT_MOST_ONCE));
   static final JobType<Action> LIMITED = JobType.of("limited", Action.class).maxRunning(1).startsPerSecond(50);
+  static final JobType<Action> VM = JobType.of("vm", Action.class);
   static Options options;
   static Client workerClient;
   /** Adds the runners of a program that extends this one. */
@@ -74,6 +75,9 @@ public class TestProgram {
           .runner(RETRIED, (action, job) -> obey(note("start", job), action))
           .runner(ONCE, (action, job) -> obey(note("start", job), action))
           .runner(LIMITED, (action, job) -> obey(note("start", job), action))
+          .durableRunner(VM, TestProgram::provision)
+          .onCancel(VM, TestProgram::cleanUp)
+          .onFailure(VM, true, TestProgram::cleanUp)
           .run();
     }
   }
@@ -161,6 +165,7 @@ public class TestProgram {
       case "read" -> done(job, readFeed(job, action.text.split(" ", -1)));
       case "call" -> done(job, callPart(job, action));
       case "keyed" -> done(job, runKeyed(job, action));
+      case "skip" -> done(job, skip(action.text));
       case "follow" -> done(job, follow(job, action));
       case "overrides" -> done(job, submitOverrides(job));
       case "edit" -> {
@@ -285,6 +290,25 @@ public class TestProgram {
       Thread.sleep(100);
     }
     return done(job, "released");
+  }
+
+  static Object provision(Action action, JobContext job) {
+    job.step("create", Long.class, key -> 9007199254740993L);
+    if (action.name().equals("sleep")) job.sleep("trial", Duration.ofHours(1));
+    if (action.name().equals("fail")) throw new lts.DoNotRetry(action.text);
+    return done(job, action.text);
+  }
+
+  static void cleanUp(Action action, lts.EndedRun ended, JobContext job) throws Exception {
+    var line = "%s %s %s %d %s\n".formatted(ended.state(), ended.taskId(), action.text,
+        ended.result("create", Long.class).orElseThrow(), ended.result("attach", String.class).orElse("none"));
+    Files.writeString(Path.of(options.effects + "." + ended.id()), line, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+    hold(job);
+  }
+
+  static String skip(String id) {
+    workerClient.withTimeout(PATIENT).run(id).cancelWithoutHandlers();
+    return "skipped";
   }
 
   static String follow(JobContext job, Action action) throws Exception {

@@ -70,6 +70,17 @@ public class SpringProgram {
     return StepScript.run(script, job);
   }
 
+  @LtsRunner(value = "vm", durable = true)
+  Object provision(TestProgram.Action action, JobContext job) {
+    return TestProgram.provision(action, job);
+  }
+
+  @lts.spring.LtsOnCancel("vm")
+  @lts.spring.LtsOnFailure(value = "vm", undoes = true)
+  void cleanUp(lts.EndedRun ended, TestProgram.Action action, JobContext job) throws Exception {
+    TestProgram.cleanUp(action, ended, job);
+  }
+
   /** It swallows its interrupt, as everyday code does. No cancel, timeout, shutdown or lost lease may then end as a success. */
   @LtsRunner("obey")
   Object obey(TestProgram.Action action, JobContext job) throws Exception {

@@ -4,6 +4,7 @@ import { json } from 'node:stream/consumers';
 import { z } from 'zod';
 import { JobClient, type NewJob } from '../../../../services/job-client/index.ts';
 import {
+  DoNotRetry,
   durable,
   Outcome,
   PartFailed,
@@ -12,7 +13,7 @@ import {
   type RunnerContext,
   TaskTracker,
 } from '../../../../services/task-tracker/index.ts';
-import { jobType } from '../../../../services/task-tracker/job-type.ts';
+import { type Cancellation, type Failure, jobType } from '../../../../services/task-tracker/job-type.ts';
 import type { LtsError } from '../../../../shared/errors/lts-error.ts';
 import { systemClock } from '../../../../shared/time/clock.ts';
 import { cutText } from '../../../kit/real-names.ts';
@@ -106,6 +107,37 @@ async function waitForMany(context: RunnerContext, count: number): Promise<strin
   return String(ends.filter(({ message }, at) => message === `${at}`).length);
 }
 
+async function skip(id: string): Promise<string> {
+  const client = new JobClient(clientOptions);
+  await client.cancel({ instance_id: id, skip_handlers: true }).finally(() => client.close());
+  return 'skipped';
+}
+
+function vmRunners(): Record<string, Runner> {
+  const vm = jobType<Action>({ type: 'vm', node_group: group });
+  const cleanUp = ({ text }: Action, ended: Failure | Cancellation, context: RunnerContext): unknown => {
+    const { create, attach = 'none' } = ended.steps as { create: bigint; attach?: string };
+    appendFileSync(
+      `${effects}.${ended.instance_id}`,
+      `${ended.state} ${ended.task_id} ${text} ${create + 0n} ${attach}\n`,
+    );
+    return noted(() => hold(context, context.signal))(context);
+  };
+  return {
+    ...vm.runner(
+      durable(async (action: Action, context) => {
+        await context.step('create', () => 9_007_199_254_740_993n);
+        if (action.do === 'sleep') await context.sleep('trial', '1h');
+        if (action.do === 'fail') throw new DoNotRetry(action.text);
+        note('done', context);
+        return action.text;
+      }),
+    ),
+    ...vm.onCancel(cleanUp),
+    ...vm.onFailure(cleanUp, { undoes: true }),
+  };
+}
+
 async function follow(context: RunnerContext, { text: instance_id, count }: Action): Promise<string> {
   const client = new JobClient(clientOptions);
   note('tick', context);
@@ -185,6 +217,7 @@ const actions: Record<string, (context: RunnerContext, action: Action) => unknow
     return result;
   },
   read: readFeed,
+  skip: (_, { text }) => skip(text),
   call: callPart,
   overrides: submitOverrides,
   edit: (_, action) => editType(action),
@@ -243,6 +276,7 @@ if (process.argv[2] !== 'work') {
     ...retried.runner((_, context) => obey(context)),
     ...once.runner((_, context) => obey(context)),
     ...limited.runner((_, context) => obey(context)),
+    ...vmRunners(),
     ...count.runner((_, context) => noted(() => 'counted')(context)),
     steps: durable(async (context) => {
       note('start', context);

@@ -62,6 +62,38 @@ func hold(ctx context.Context, attempt *lts.Attempt, beforeTick func()) (string,
 	return "", ctx.Err()
 }
 
+func handleVMs(worker *lts.Worker) {
+	vm := lts.Define[action](options.Group, "vm")
+	vm.HandleDurable(worker, func(ctx context.Context, job *lts.Job[action]) error {
+		_, err := lts.RunStep(ctx, "create", func(context.Context, string) (int64, error) { return 9007199254740993, nil })
+		switch {
+		case err != nil:
+			return err
+		case job.Payload.Do == "sleep":
+			return lts.SleepFor(ctx, "trial", time.Hour)
+		case job.Payload.Do == "fail":
+			return lts.DoNotRetry(errors.New(job.Payload.Text))
+		}
+		job.SetResult(job.Payload.Text)
+		return nil
+	})
+	cleanUp := func(ctx context.Context, job *lts.Job[action], ended *lts.EndedRun) error {
+		created, attached := int64(0), "none"
+		_, err := ended.DecodeStep("create", &created)
+		check(err)
+		_, err = ended.DecodeStep("attach", &attached)
+		check(err)
+		file, err := os.OpenFile(options.Effects+"."+ended.RunID, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
+		check(err)
+		_, err = fmt.Fprintln(file, ended.State, ended.TaskID, job.Payload.Text, created, attached)
+		check(errors.Join(err, file.Close()))
+		_, err = hold(ctx, job.Attempt, func() {})
+		return err
+	}
+	vm.OnCancel(worker, cleanUp)
+	vm.OnFailure(worker, cleanUp, lts.FailureOptions{Undoes: new(true)})
+}
+
 func follow(ctx context.Context, job *lts.Job[action]) (result string, err error) {
 	run := lts.Define[action](options.Group+"-idle", "obey").Run(job.Payload.Text)
 	note("tick", job.Attempt)
@@ -271,6 +303,9 @@ func obey(ctx context.Context, job *lts.Job[action]) (string, error) {
 		return "edited", client.SetTypeLimits(ctx, options.Group, text, limits)
 	case "batches":
 		return runBatches(ctx, job)
+	case "skip":
+		_, err := client.CancelWithoutHandlers(ctx, lts.Define[action](options.Group, "vm").Run(job.Payload.Text))
+		return "skipped", err
 	case "follow":
 		return follow(ctx, job)
 	case "waits":
@@ -384,5 +419,6 @@ func main() {
 		return nil
 	})
 	lts.Define[script](options.Group, "steps").HandleDurable(worker, runScript, lts.RetryDelay(time.Millisecond))
+	handleVMs(worker)
 	check(worker.Run(ctx))
 }

@@ -15,7 +15,7 @@ from datetime import timedelta
 from typing import Any, NoReturn
 
 from light_task_scheduler import (
-    App, BatchFailed, Client, DoNotRetry, FeedItem, LtsError, PartFailed, RetryLater, Sleep, Stopped, Task,
+    App, BatchFailed, Client, DoNotRetry, EndedRun, FeedItem, LtsError, PartFailed, RetryLater, Sleep, Stopped, Task,
     current_job,
 )
 from program_steps import add_steps_job
@@ -188,6 +188,11 @@ def read(task: Task, action: Any) -> str:
     return ",".join(item.value or f"{item.kind} {item.state or item.attempt}" for item in items)
 
 
+def skip(task: Task, action: Any) -> str:
+    App(client, options["group"]).run(action["text"]).cancel(skip_handlers=True)
+    return "skipped"
+
+
 actions: dict[str, Callable[[Task, Any], object]] = {
     "return": lambda task, action: action.get("text"),
     "throw": lambda task, action: throw(ValueError(action["text"] * action["count"])),
@@ -216,6 +221,7 @@ actions: dict[str, Callable[[Task, Any], object]] = {
     "edit": edit,
     "waits": waits,
     "follow": follow,
+    "skip": skip,
 }
 
 
@@ -251,6 +257,32 @@ def add_ruled_jobs(app: App) -> Any:
     )
 
 
+def add_vm_job(app: App) -> None:
+    @app.job("vm", durable=True)
+    def vm(do: str, text: str) -> str:
+        job: Any = current_job()
+        job.step("create", lambda key: 9007199254740993)
+        if do == "sleep":
+            job.sleep("trial", "1h")
+        if do == "fail":
+            raise DoNotRetry(text)
+        note("done", job)
+        return text
+
+    @vm.on_cancel
+    def clean_up(ended: EndedRun, text: str) -> None:
+        job: Any = current_job()
+        results = f"{ended.result('create', int)} {ended.result('attach') or 'none'}"
+        with open(f"{options['effects']}.{ended.instance_id}", "a", encoding="utf-8") as file:
+            file.write(f"{ended.state} {ended.task_id} {text} {results}\n")
+        hold(job, job.sleep)
+        note("done", job)
+
+    @vm.on_failure(undoes=True)
+    async def clean_up_later(ended: EndedRun, text: str) -> None:
+        await asyncio.to_thread(clean_up, ended, text)
+
+
 def counted(count: int) -> str:
     job: Any = current_job()
     note("done", job)
@@ -261,6 +293,7 @@ async def serve(app: App) -> None:
     app.job("obey")(obey)
     app.job("count")(counted)
     add_ruled_jobs(app)
+    add_vm_job(app)
     add_steps_job(app, options["effects"], note, is_async=True)
     worker = app.worker(threads=options["slots"], lease=options["lease"] / 1000, grace=options["grace"] / 1000)
     worker.runner("echo")(run)
@@ -321,6 +354,7 @@ else:
     plain_app = App(client, options["group"])
     add_steps_job(plain_app, options["effects"], note, is_async=False)
     add_ruled_jobs(plain_app)
+    add_vm_job(plain_app)
     worker = plain_app.worker(**settings)
     worker.runner("echo")(run)
     worker.runner("obey")(run)

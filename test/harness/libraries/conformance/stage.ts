@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Instance, JobClient, NewJob } from '../../../../services/job-client/index.ts';
 import { TaskTracker } from '../../../../services/task-tracker/index.ts';
@@ -183,6 +183,12 @@ export class Stage {
 
   count(event: string, task: string): number {
     return this.#effects().filter((each) => each.event === event && each.task === task).length;
+  }
+
+  /** Returns what the handlers have written for a run. */
+  handled(id: string): string[] {
+    const file = `${this.effectsFile}.${id}`;
+    return existsSync(file) ? readFileSync(file, 'utf8').split('\n').slice(0, -1) : [];
   }
 
   /** Returns the violations of the four rules. */

@@ -31,6 +31,10 @@
  *   Type `echo` returns its payload in lower-case hex.
  *   Type `count` [typed] is a typed job whose payload has the whole number `count`. It returns "counted".
  *   Type `steps` [durable] is a durable job, which `step-script.ts` specifies.
+ *   Type `vm` [durable] is a typed durable job with the members `do` and `text`. Its step `create` returns the number
+ *   9007199254740993. Then `sleep` sleeps for an hour, `fail` fails without a retry, and `return` notes `done` and returns `text`.
+ *   Its cancel handler, and its failure handler, which undoes, append "STATE TASK_ID TEXT CREATE none" to EFFECTS.RUN_ID, all of
+ *   the ended run; "none" says that the step `attach` has not succeeded. They go on as `hold`, and note `done`.
  *   Three typed jobs act as `obey`, and declare rules or limits. `retried` has 2 retries after 1 ms, a timeout of 1 h and the
  *   max_lost 5. `once` is at-most-once, and has the key "acme". `limited` has max_running 1 and 50 starts per second.
  *   Type `obey` has a JSON payload, and acts on its member `do`:
@@ -75,6 +79,7 @@
  *     emit     [feeds] emits `count` texts "NUMBER TEXT", from 0, goes on as `hold`, and then emits "last"
  *     read     [feeds, waits] notes one `tick`, and follows a feed. `text` is "RUN_ID CURSOR". It returns the items, joined by
  *              commas: a value as its text, "begin ATTEMPT" and "end STATE"
+ *     skip     [durable] cancels the run of GROUP whose id is `text` without its handlers, and returns "skipped"
  *     period   [periods] returns "FROM UNTIL DATE" of its data period, the first two in milliseconds
  *
  * After each case, `Stage.judge` checks four rules: green only after the work, no two attempts at once, a finished result
@@ -88,6 +93,7 @@ import { durableCases } from './durable-cases.ts';
 import { faultCases } from './fault-cases.ts';
 import { feedCases } from './feed-cases.ts';
 import { followCases } from './follow-cases.ts';
+import { handlerCases } from './handler-cases.ts';
 import { nameCases } from './name-cases.ts';
 import { partCases } from './part-cases.ts';
 import { runnerCases } from './runner-cases.ts';
@@ -113,6 +119,7 @@ const allCases = [
   ...followCases,
   ...feedCases,
   ...durableCases,
+  ...handlerCases,
 ];
 
 /** Declares a test for each case that the library has the abilities for. */

@@ -195,8 +195,8 @@ public final class Client implements AutoCloseable {
     return reply;
   }
 
-  CancelJobResponse cancel(String group, String instanceId) {
-    var request = CancelJobRequest.newBuilder().setNodeGroup(group).setInstanceId(instanceId);
+  CancelJobResponse cancel(String group, String instanceId, boolean skipsHandlers) {
+    var request = CancelJobRequest.newBuilder().setNodeGroup(group).setInstanceId(instanceId).setSkipHandlers(skipsHandlers);
     return call(JobServiceGrpc.getCancelJobMethod(), request.setRequestId(nameOf(instanceId).getRequestId()).build());
   }
 

@@ -17,4 +17,14 @@ public final class Declarations {
   public static void addRunner(Worker worker, TypeRules rules, Runner runner) {
     worker.add(rules, runner);
   }
+
+  /** Registers the runner of the one handler that these rules announce. */
+  public static void addHandler(Worker worker, TypeRules rules, Runner runner) {
+    worker.addHandler(rules, runner);
+  }
+
+  /** Returns the run that the job of a handler cleans up after. */
+  public static EndedRun endedRunOf(JobContext job) {
+    return new EndedRun(job);
+  }
 }

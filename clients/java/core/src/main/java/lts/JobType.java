@@ -25,6 +25,12 @@ public final class JobType<T> {
     void run(T payload, JobContext job) throws Exception;
   }
 
+  /** Cleans up after a run that has failed for good or was cancelled. It ends as a {@link VoidHandler} does. */
+  @FunctionalInterface
+  public interface EndHandler<T> {
+    void run(T payload, EndedRun ended, JobContext job) throws Exception;
+  }
+
   final NewJob template;
   final Class<T> payloadClass;
   final List<String> removed;

@@ -63,8 +63,18 @@ public final class Run {
 
   /** Cancels the run with its parts, and interrupts its runner. Returns false if it had already ended. */
   public boolean cancel() {
+    return cancel(false);
+  }
+
+  /** Cancels the run, and lets no handler of {@link Worker#onCancel} or {@link Worker#onFailure} run for it. */
+  public boolean cancelWithoutHandlers() {
+    return cancel(true);
+  }
+
+  private boolean cancel(boolean skipsHandlers) {
     // The id of a duplicate cancels nothing, because the run that absorbed it is another submitter's.
-    return client.cancel(client.find(id).getJob().getNodeGroup(), id).getOutcome() != CancelOutcome.CANCEL_OUTCOME_ALREADY_ENDED;
+    var reply = client.cancel(client.find(id).getJob().getNodeGroup(), id, skipsHandlers);
+    return reply.getOutcome() != CancelOutcome.CANCEL_OUTCOME_ALREADY_ENDED;
   }
 
   /** Sends a signal without a value. */

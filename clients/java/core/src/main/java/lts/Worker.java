@@ -21,6 +21,8 @@ public final class Worker implements AutoCloseable {
   private final TakeTasksRequest.Builder poll = TakeTasksRequest.newBuilder().setLease(60_000).setVersion(Protocol.VERSION);
   private final Map<String, Runner> runners = new LinkedHashMap<>();
   private final List<Hook> hooks = new ArrayList<>();
+  /** What the handlers add to the rules of their types. */
+  private final List<TypeRules> announced = new ArrayList<>();
   private boolean hasShutdownHook = true;
   private int slots = 8;
   private long graceMs = 10_000;
@@ -42,10 +44,7 @@ public final class Worker implements AutoCloseable {
    */
   @SuppressWarnings("unchecked")
   public <T> Worker runner(JobType<T> type, JobType.Handler<T> handler) {
-    var name = type.template.fields().getType();
-    var group = client.namespace.full(type.template.fields().getNodeGroup());
-    if (!group.isEmpty() && !group.equals(poll.getNodeGroup()))
-      throw new IllegalArgumentException("the type " + name + " is of group " + group + ", but the worker of " + poll.getNodeGroup());
+    requireOwnGroup(type);
     return add(type.rules(), job -> handler.run((T) job.argument(type.payloadClass, type.removed), job));
   }
 
@@ -70,6 +69,24 @@ public final class Worker implements AutoCloseable {
       handler.run(payload, job);
       return null;
     });
+  }
+
+  /**
+   * Registers code that runs as a job of its own after each run that ends FAILED or LOST, with the retries of the type. This worker must
+   * also have its runner. A retry that keeps work of such a run needs --nothing-undone.
+   */
+  public <T> Worker onFailure(JobType<T> type, JobType.EndHandler<T> handler) {
+    return addHandler(type, TypeRules.newBuilder().setOnFailure(true), handler);
+  }
+
+  /** The same, and says whether the handler takes work back. If it does, a retry that keeps work needs --force. */
+  public <T> Worker onFailure(JobType<T> type, boolean undoes, JobType.EndHandler<T> handler) {
+    return addHandler(type, TypeRules.newBuilder().setOnFailure(true).setOnFailureUndoes(undoes), handler);
+  }
+
+  /** As {@link #onFailure}, for runs that had begun, and were cancelled or replaced. The next run of the task waits for it. */
+  public <T> Worker onCancel(JobType<T> type, JobType.EndHandler<T> handler) {
+    return addHandler(type, TypeRules.newBuilder().setOnCancel(true), handler);
   }
 
   /** Adds a hook around all runners. The first is the outermost. */
@@ -131,7 +148,10 @@ public final class Worker implements AutoCloseable {
   /** Works in the background until {@link #close} or the exit of the JVM. Refused polls are logged and repeated. */
   public synchronized Worker start() {
     if (runners.isEmpty()) throw new IllegalStateException("the worker has no runner");
-    set(() -> poll.addAllTypes(runners.keySet()));
+    set(() -> {
+      announced.forEach(this::announce);
+      poll.addAllTypes(runners.keySet());
+    });
     for (var each : hooks)
       runners.replaceAll((type, next) -> job -> each.around(job, same -> Outcomes.awaited(next.run(same), same)));
     var hook = new Thread(() -> {
@@ -182,6 +202,36 @@ public final class Worker implements AutoCloseable {
       runners.put(name, runner);
       poll.addTypeRules(rules);
     });
+  }
+
+  /** Registers the runner of the handler that these rules announce for their type. */
+  Worker addHandler(TypeRules rules, Runner runner) {
+    var name = JobType.nameOf(rules.getType()) + (rules.getOnCancel() ? ".cancelled" : ".failed");
+    add(TypeRules.newBuilder().setType(name).build(), runner);
+    return set(() -> announced.add(rules));
+  }
+
+  @SuppressWarnings("unchecked")
+  private <T> Worker addHandler(JobType<T> type, TypeRules.Builder rules, JobType.EndHandler<T> handler) {
+    requireOwnGroup(type);
+    return addHandler(rules.setType(type.rules().getType()).build(), job -> {
+      handler.run((T) job.argument(type.payloadClass, type.removed), new EndedRun(job), job);
+      return null;
+    });
+  }
+
+  private void announce(TypeRules handler) {
+    var name = handler.getType();
+    poll.getTypeRulesBuilderList().stream().filter(rules -> rules.getType().equals(name)).findFirst()
+        .orElseThrow(() -> new IllegalStateException("the worker has a handler of the type " + name + ", but not its runner"))
+        .mergeFrom(handler);
+  }
+
+  private void requireOwnGroup(JobType<?> type) {
+    var name = type.template.fields().getType();
+    var group = client.namespace.full(type.template.fields().getNodeGroup());
+    if (!group.isEmpty() && !group.equals(poll.getNodeGroup()))
+      throw new IllegalArgumentException("the type " + name + " is of group " + group + ", but the worker of " + poll.getNodeGroup());
   }
 
   void takeDurableRuns() {

@@ -10,8 +10,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
+import lts.Declarations;
 import lts.DoNotRetry;
 import lts.Durable;
+import lts.EndedRun;
 import lts.JobContext;
 import lts.Runner;
 import lts.Worker;
@@ -24,7 +26,7 @@ import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.util.ReflectionUtils;
 
-/** A method with {@link LtsRunner}. Each attempt looks its bean up, so that proxies, scopes and lazy beans work. */
+/** The method of a runner or a handler. Each attempt looks its bean up, so that proxies, scopes and lazy beans work. */
 final class RunnerMethod {
   final String type;
   final String taskId;
@@ -42,19 +44,38 @@ final class RunnerMethod {
   private final Type resultType;
 
   RunnerMethod(ApplicationContext context, String beanName, Class<?> beanClass, Method method) {
+    this(context, beanName, beanClass, method, null);
+  }
+
+  /**
+   * Makes a runner, or a handler.
+   *
+   * @param handled for a handler: a runner of the type that it handles. Otherwise null
+   */
+  RunnerMethod(ApplicationContext context, String beanName, Class<?> beanClass, Method method, RunnerMethod handled) {
     this.context = context;
     this.beanName = beanName;
     this.method = method;
-    var runner = AnnotatedElementUtils.findMergedAnnotation(method, LtsRunner.class);
-    refuseIf(runner == null, "has @LtsSchedule, but lacks @LtsRunner");
-    schedule = AnnotatedElementUtils.findMergedAnnotation(method, LtsSchedule.class);
-    type = context.getEnvironment().resolveRequiredPlaceholders(runner.value());
-    taskId = context.getEnvironment().resolveRequiredPlaceholders(runner.taskId());
-    isDurable = runner.durable();
-    takesShards = runner.shards()
-        || schedule != null && (schedule.shards() > 0 || schedule.shardParameters().length > 0 || schedule.broadcast());
     parameters = Stream.of(method.getGenericParameterTypes()).map(each -> GenericTypeResolver.resolveType(each, beanClass)).toList();
-    removed = runner.partialPayload() ? List.of("*") : List.of(runner.removed());
+    if (handled == null) {
+      var runner = AnnotatedElementUtils.findMergedAnnotation(method, LtsRunner.class);
+      refuseIf(runner == null, "has @LtsSchedule, but lacks @LtsRunner");
+      refuseIf(parameters.contains(EndedRun.class), "takes an EndedRun, which only @LtsOnFailure and @LtsOnCancel get");
+      schedule = AnnotatedElementUtils.findMergedAnnotation(method, LtsSchedule.class);
+      type = context.getEnvironment().resolveRequiredPlaceholders(runner.value());
+      taskId = context.getEnvironment().resolveRequiredPlaceholders(runner.taskId());
+      isDurable = runner.durable();
+      takesShards = runner.shards()
+          || schedule != null && (schedule.shards() > 0 || schedule.shardParameters().length > 0 || schedule.broadcast());
+      removed = runner.partialPayload() ? List.of("*") : List.of(runner.removed());
+    } else {
+      schedule = null;
+      type = handled.type;
+      taskId = "";
+      isDurable = false;
+      takesShards = false;
+      removed = handled.removed;
+    }
     var returned = GenericTypeResolver.resolveType(method.getGenericReturnType(), beanClass);
     if (!returnsFuture()) resultType = returned;
     else resultType = returned instanceof ParameterizedType future ? future.getActualTypeArguments()[0] : Object.class;
@@ -72,7 +93,9 @@ final class RunnerMethod {
   }
 
   private Object[] argumentsOf(JobContext job) {
-    return parameters.stream().map(each -> each == JobContext.class ? job : job.argument(each, removed)).toArray();
+    return parameters.stream()
+        .map(each -> each == JobContext.class ? job : each == EndedRun.class ? Declarations.endedRunOf(job) : job.argument(each, removed))
+        .toArray();
   }
 
   private Object run(JobContext job) throws Exception {
@@ -109,7 +132,8 @@ final class RunnerMethod {
     var isAsync = AnnotatedElementUtils.hasAnnotation(method, Async.class) || AnnotatedElementUtils.hasAnnotation(beanClass, Async.class);
     refuseIf(isAsync && !isFuture, "has @Async, so it would succeed before its work; remove that, or return a CompletableFuture");
     refuseIf(Modifier.isPrivate(method.getModifiers()), "is private, so no proxy can call it");
-    refuseIf(parameters.stream().filter(each -> each != JobContext.class).count() > 1, "may take only one payload and a JobContext");
+    var payloads = parameters.stream().filter(each -> each != JobContext.class && each != EndedRun.class);
+    refuseIf(payloads.count() > 1, "may take only one payload and a JobContext");
   }
 
   private void refuseIf(boolean isWrong, String problem) {

@@ -1,12 +1,14 @@
 package lts.spring;
 
 import java.lang.reflect.Method;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import lts.Client;
 import lts.Declarations;
 import lts.Runner;
@@ -26,9 +28,14 @@ final class RunnerTable {
   /** Methods by their type, and then by their task id, which may be empty. */
   private final Map<String, Map<String, RunnerMethod>> byType = new TreeMap<>();
   private final Map<String, TypeRules> rules = new HashMap<>();
+  /** The methods of handlers, each with what it announces. */
+  private final List<Map.Entry<TypeRules, RunnerMethod>> handlers = new ArrayList<>();
+
+  private record BeanMethod(String beanName, Class<?> beanClass, Method method) {}
 
   RunnerTable(ConfigurableApplicationContext context, Client client, String group) {
     var runnerClasses = new LinkedHashSet<Class<?>>();
+    var found = new ArrayList<BeanMethod>();
     var beans = context.getBeanFactory();
     for (var name : beans.getBeanNamesForType(Object.class)) {
       if (ScopedProxyUtils.isScopedTarget(name)) continue;
@@ -37,10 +44,12 @@ final class RunnerTable {
       // Spring's own beans are many, and their methods may name classes that are absent.
       if (beanClass == null || beanClass.getName().startsWith("org.springframework.")) continue;
       for (var method : annotatedMethods(beanClass)) {
-        add(new RunnerMethod(context, name, beanClass, method));
+        found.add(new BeanMethod(name, beanClass, method));
+        if (isRunner(method)) add(new RunnerMethod(context, name, beanClass, method));
         runnerClasses.add(beanClass);
       }
     }
+    for (var each : found) addHandlers(context, each);
     var types = new JobTypes(context, client, group, runnerClasses);
     for (var type : byType.keySet()) rules.put(type, types.rulesOf(type));
   }
@@ -60,6 +69,31 @@ final class RunnerTable {
       Assert.state(method != null, () -> "no @LtsRunner of the type " + type + " takes the task " + taskId);
       return runners.get(method).run(job);
     }));
+    for (var each : handlers) Declarations.addHandler(worker, each.getKey(), each.getValue().runnerIn(worker));
+  }
+
+  private void addHandlers(ConfigurableApplicationContext context, BeanMethod found) {
+    var onFailure = AnnotatedElementUtils.findMergedAnnotation(found.method, LtsOnFailure.class);
+    if (onFailure != null) {
+      Assert.state(onFailure.undoes().length <= 1, () -> found.method + " has several values for undoes; give true or false");
+      var announced = TypeRules.newBuilder().setType(onFailure.value()).setOnFailure(true);
+      for (var undoes : onFailure.undoes()) announced.setOnFailureUndoes(undoes);
+      addHandler(context, found, announced);
+    }
+    var onCancel = AnnotatedElementUtils.findMergedAnnotation(found.method, LtsOnCancel.class);
+    if (onCancel != null) addHandler(context, found, TypeRules.newBuilder().setType(onCancel.value()).setOnCancel(true));
+  }
+
+  private void addHandler(ConfigurableApplicationContext context, BeanMethod found, TypeRules.Builder announced) {
+    var type = context.getEnvironment().resolveRequiredPlaceholders(announced.getType());
+    Assert.state(byType.containsKey(type), () -> found.method + " handles the type " + type + ", which has no @LtsRunner");
+    var runner = byType.get(type).values().iterator().next();
+    var method = new RunnerMethod(context, found.beanName, found.beanClass, found.method, runner);
+    handlers.add(Map.entry(announced.setType(type).build(), method));
+  }
+
+  private static boolean isRunner(Method method) {
+    return AnnotatedElementUtils.hasAnnotation(method, LtsRunner.class) || AnnotatedElementUtils.hasAnnotation(method, LtsSchedule.class);
   }
 
   private void add(RunnerMethod method) {
@@ -69,7 +103,8 @@ final class RunnerTable {
 
   private static Set<Method> annotatedMethods(Class<?> beanClass) {
     ReflectionUtils.MethodFilter isAnnotated = method ->
-        AnnotatedElementUtils.hasAnnotation(method, LtsRunner.class) || AnnotatedElementUtils.hasAnnotation(method, LtsSchedule.class);
+        Stream.of(LtsRunner.class, LtsSchedule.class, LtsOnFailure.class, LtsOnCancel.class)
+            .anyMatch(annotation -> AnnotatedElementUtils.hasAnnotation(method, annotation));
     try {
       return MethodIntrospector.selectMethods(beanClass, isAnnotated);
     } catch (IllegalStateException absentClass) {
