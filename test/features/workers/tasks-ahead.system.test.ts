@@ -103,7 +103,7 @@ describe('a worker that polls', () => {
   /** Ends fifty jobs at once, and asks for one more. */
   async function afterMany(group: string, poll: Exchange['poll']): Promise<Task__Output[]> {
     await submit(group, 200);
-    const { tasks } = await exchange(group, { max_tasks: 50 });
+    const { tasks } = await exchange(group, { max_tasks: 50, type_rules: poll?.type_rules ?? [] });
     return (await exchange(group, { max_tasks: 1, ...poll }, tasks.map(done))).tasks;
   }
 
@@ -139,7 +139,8 @@ describe('a worker that polls', () => {
     const type_rules = [{ type: 'default', on_cancel: true }];
     const [inSlot, ahead] = await afterMany('cleans', { held: 0, type_rules });
     if (inSlot === undefined || ahead === undefined) throw new Error('no task came ahead');
-    for (const { instance_id } of [ahead, inSlot]) await call('JobService/CancelJob', { node_group: 'cleans', instance_id });
+    for (const { instance_id } of [ahead, inSlot])
+      await call('JobService/CancelJob', { node_group: 'cleans', instance_id });
     await exchange('cleans', { max_tasks: 0, type_rules }, [back(ahead)]);
     await exchange('cleans', { max_tasks: 0, type_rules }, [{ ...done(inSlot), outcome: 'ATTEMPT_OUTCOME_CANCELLED' }]);
     const handlers = async (): Promise<unknown[]> =>

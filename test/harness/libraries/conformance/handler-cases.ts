@@ -20,10 +20,12 @@ async function sleeping(stage: Stage, task: string): Promise<string> {
 async function cleansUp(stage: Stage): Promise<void> {
   const id = await sleeping(stage, 'tenant');
   const handler = `cancel:${id}`;
+  // A hook may see the sleep as an end without an error.
+  const done = stage.count('done', 'tenant');
   await stage.client.cancel(id);
   await stage.submit('tenant', { do: 'return', text: 'next' }, vm);
   await stage.ticks(handler, 5);
-  expect(stage.count('done', 'tenant')).toBe(0);
+  expect([stage.count('done', 'tenant'), (await stage.get('tenant')).ended_at]).toEqual([done, 0]);
   stage.release(handler);
   expect(await stage.ended(handler)).toMatch(/^SUCCEEDED/);
   expect(await stage.ended('tenant')).toBe('SUCCEEDED: next');
