@@ -117,7 +117,7 @@ class Job[**Arguments, Returned, Result]:
         ...
 
     @overload
-    def on_failure[Handler: Callable[..., object]](self, *, undoes: bool) -> Callable[[Handler], Handler]:
+    def on_failure[Handler: Callable[..., object]](self, /, *, undoes: bool) -> Callable[[Handler], Handler]:
         ...
 
     def on_failure(self, handler: Any = None, /, *, undoes: bool | None = None) -> Any:
