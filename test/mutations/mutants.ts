@@ -318,9 +318,16 @@ export const mutants: readonly Mutant[] = [
   {
     guard: 'keys: a commit of a group with keys ends with their turns',
     file: `dist/${tracker}/core/queue/due-timer.js`,
-    from: 'group?.keyLimits !== undefined',
-    to: 'false',
+    from: 'group?.keyLimits === undefined',
+    to: 'true',
     proof: simulated('keys.system', 'runs a key in order'),
+  },
+  {
+    guard: "keys: a turn takes no slot from another key's ready run",
+    file: `dist/${tracker}/core/dispatch/dispatcher.js`,
+    from: 'ready.size + ready.aside.size + ready.parked.size + group.admitting + group.held',
+    to: '0',
+    proof: simulated('keys.system', 'take turns at a single slot'),
   },
   {
     guard: 'keys: a cancel frees the place of its key (PostgreSQL)',

@@ -119,6 +119,7 @@ const wordOwners: { pattern: RegExp; what: string; owners: string[] }[] = [
       'services/job-tracker/core/feedback/feedback-delivery.ts',
       'services/job-tracker/core/wire.ts',
       'services/task-tracker/coordinated-groups.ts',
+      'services/task-tracker/report/short-logs.ts',
       'services/task-tracker/run/kept-ending.ts',
       'services/task-tracker/run/run-job.ts',
       'services/task-tracker/task-tracker.ts',

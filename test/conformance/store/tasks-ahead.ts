@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { endLinesOf, endLinesText } from '../../../services/job-tracker/store/end-lines.ts';
+import { endLinesOf, endLinesText } from '../../../services/job-tracker/store/common/end-lines.ts';
 import type { Finish } from '../../../services/job-tracker/store/transitions.ts';
 import {
   admit,

@@ -7,7 +7,7 @@ import type { Clock } from '../../../../shared/time/clock.ts';
 import { Pacer } from '../../../../shared/time/pacer.ts';
 import type { WorkerSession } from '../dispatch/worker-session.ts';
 import type { Execution } from '../queue/owned-groups.ts';
-import { endLinesText } from '../../store/end-lines.ts';
+import { endLinesText } from '../../store/common/end-lines.ts';
 import type { LogRow } from '../../store/log-and-feedback-rows.ts';
 import type { QueueStore } from '../../store/queue-store.ts';
 import { storable, storableTime } from './storable.ts';

@@ -1,5 +1,5 @@
 import type { Execution, GroupQueue, OwnedGroups } from '../queue/owned-groups.ts';
-import type { TurnReservation } from '../queue/due-timer.ts';
+import type { TurnReservation } from '../queue/follow-commits.ts';
 import { ruleFor } from '../../store/run-marks.ts';
 import type { Dispatcher } from './dispatcher.ts';
 

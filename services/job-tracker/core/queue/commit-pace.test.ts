@@ -1,11 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import { admit, finish, start } from '../../../../test/conformance/store/fixture.ts';
 import { VirtualClock } from '../../../../test/kit/virtual-clock.ts';
 import type { CommitBatch, QueueStore } from '../../store/queue-store.ts';
 import type { Transition } from '../../store/transitions.ts';
 import { CommitPipeline, type PipelineOwner } from './commit-pipeline.ts';
 
 const commitMs = 0.5;
+
+const ofKind = (kind: Transition['kind'], members: object = {}): Transition =>
+  ({ kind, partition: 0, nodeGroup: 'group', ...members }) as Transition;
+const admit = (): Transition => ofKind('admit', { job: Buffer.alloc(10), policy: {} });
 
 /** A pipeline whose store takes `commitMs` for each commit. */
 class Fixture {
@@ -69,7 +72,7 @@ describe('the pace of commits', () => {
     await fixture.steadily(100);
     for (let job = 0; job < 20; job++) {
       await fixture.clock.advance(20);
-      const times = fixture.store(admit()).then(async (first) => [first, await fixture.store(finish(1))]);
+      const times = fixture.store(admit()).then(async (first) => [first, await fixture.store(ofKind('finish'))]);
       await fixture.clock.advance(10);
       expect(await times).toEqual([commitMs, commitMs]);
     }
@@ -92,9 +95,9 @@ describe('the pace of commits', () => {
   });
 
   it.each<[string, (fixture: Fixture) => Promise<unknown>]>([
-    ['a start', (fixture) => fixture.store(start(1))],
+    ['a start', (fixture) => fixture.store(ofKind('start'))],
     ['a durable step', (fixture) => fixture.store({ kind: 'save', partition: 0, nodeGroup: 'group' } as Transition)],
-    ['an end for which runs wait', (fixture) => Object.assign(fixture, { hasBacklog: true }).store(finish(1))],
+    ['an end for which runs wait', (fixture) => Object.assign(fixture, { hasBacklog: true }).store(ofKind('finish'))],
     ['a full commit', (fixture) => Promise.all(Array.from({ length: 20 }, () => fixture.store(admit())))],
     ['a barrier', (fixture) => fixture.pipeline.barrier()],
     ['a shutdown', (fixture) => fixture.pipeline.idle()],

@@ -1,10 +1,9 @@
 import type { Clock, Timer } from '../../../../shared/time/clock.ts';
 import type { Trailer, CommitPipeline } from './commit-pipeline.ts';
-import type { FollowCommits } from './follow-commits.ts';
+import type { FollowCommits, TurnReservation } from './follow-commits.ts';
 import type { GroupQueue, OwnedGroups } from './owned-groups.ts';
 import { policyText } from '../../store/common/policy-text.ts';
 import type { Promote, TurnSlot } from '../../store/transitions.ts';
-import type { Reservation } from '../dispatch/reservation.ts';
 
 /** Maximum number of rows that one commit promotes. */
 const promoteAtOnce = 1_000;
@@ -13,13 +12,6 @@ const maxSleepMs = 1_000;
 const retryMs = 500;
 /** Maximum time by which the due time of released runs is ahead of the clock. */
 const maxAheadMs = 50;
-
-/** A slot that is kept for a run of this type that a turn may release. */
-export interface TurnReservation {
-  group: GroupQueue;
-  type: string;
-  reservation: Reservation;
-}
 
 /** What the workers of a group can give to the turns of its keys. */
 interface TurnSupply {
@@ -135,7 +127,7 @@ export class DueTimer {
     this.#releasedAt = releaseAt;
     const settle: Trailer<Promote>['settle'] = (outcome, error) => {
       const seqsByFence = new Map(outcome?.started?.map(({ fence, seq }) => [fence, seq]));
-      const started = new Map<number, Reservation>();
+      const started = new Map<number, TurnReservation['reservation']>();
       for (const { reservation } of kept) {
         const seq = seqsByFence.get(reservation.start.fence);
         reservation.release(seq !== undefined);

@@ -32,6 +32,13 @@ export interface LastAttempt {
   finish: Pick<Finish, 'next' | 'at' | 'end'>;
 }
 
+/** A slot that is kept for a run of this type that a turn may release. */
+export interface TurnReservation {
+  group: GroupQueue;
+  type: string;
+  reservation: Reservation;
+}
+
 /** The use that a promote has made of its slots. */
 interface TurnStarts {
   at: number;

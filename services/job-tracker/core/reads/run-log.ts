@@ -1,4 +1,4 @@
-import { beforeEndLines, endLinesOf } from '../../store/end-lines.ts';
+import { beforeEndLines, endLinesOf } from '../../store/common/end-lines.ts';
 import type { StoredLogRow } from '../../store/log-and-feedback-rows.ts';
 import type { WithStatus } from '../../store/status-store.ts';
 

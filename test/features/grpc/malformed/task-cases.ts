@@ -35,7 +35,7 @@ export const taskRpcs: Record<string, RequestRpc> = {
       refused('no types', { ...poll, types: [] }, /types is a list of 0; name the job types/),
       refused('101 tags', { ...poll, tags: Array(101).fill('t') }, /tags is a list of 101/),
       refused('an amount that is none', { ...poll, resources: { gpu: 'many' } }, /resources\.gpu is "many"/),
-      refused('101 tasks', { ...poll, max_tasks: 101 }, /max_tasks is 101; .* 1 to 100/),
+      refused('1,001 tasks', { ...poll, max_tasks: 1_001 }, /max_tasks is 1001; .* 0 to 1000/),
       refused('a negative wait', { ...poll, wait: -1 }, /wait is -1; .* 0 to 10000/),
       refused('a lease in seconds', { ...poll, lease: 60 }, /lease is 60; .*5 seconds to 12 hours/),
       refused('a lease just too long', { ...poll, lease: 43_200_001 }, /lease is 43200001/),

@@ -2,8 +2,8 @@
  * The log of a short run, in the column `lines` of its end: a JSON array with time, level and text of each line. That saves
  * a transaction and a row for each line. Only the first attempt stores its lines so.
  */
-import { levelCodes, levelOf } from './common/codes.ts';
-import type { LogRow, StoredLogRow } from './log-and-feedback-rows.ts';
+import { levelCodes, levelOf } from '../common/codes.ts';
+import type { LogRow, StoredLogRow } from '../log-and-feedback-rows.ts';
 
 /** These lines are numbered from here, after all others of their run. So no number changes when a line arrives late. */
 export const beforeEndLines = 2 ** 40;
