@@ -2,6 +2,7 @@
 // The conformance cases of durable runs and of what they use, for Node.js. The other libraries run them with the rest of that suite.
 import { fileURLToPath } from 'node:url';
 import { durableCases } from '../../harness/libraries/conformance/durable-cases.ts';
+import { handlerCases } from '../../harness/libraries/conformance/handler-cases.ts';
 import { partCases } from '../../harness/libraries/conformance/part-cases.ts';
 import { describeConformance } from '../../harness/libraries/conformance/suite.ts';
 
@@ -14,5 +15,5 @@ describeConformance(
     transport: 'stream',
     abilities: ['durable', 'step-timeouts', 'batches', 'outcomes'],
   },
-  [...durableCases, ...partCases],
+  [...durableCases, ...partCases, ...handlerCases],
 );
