@@ -46,7 +46,7 @@ const job = { id: 'new', type: 'default', policy };
 /** A dispatcher with one worker that always has free slots, on a store that accepts everything. */
 class Fixture {
   readonly clock = new VirtualClock();
-  readonly groups = new OwnedGroups(1_000);
+  readonly groups = new OwnedGroups(1_000, undefined, this.clock);
   readonly started: number[] = [];
   readonly refused = new Set<number>();
   readonly sent: string[] = [];
