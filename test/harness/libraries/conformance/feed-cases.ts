@@ -40,8 +40,8 @@ export const feedCases: Case[] = [
       expect(await stage.run('wide', { do: 'emit', text: text + text, count: 1 })).toMatch(
         /^FAILED: .*limit is 64 KiB/,
       );
-      expect(await stage.run('long', { do: 'emit', text, count: 300 })).toMatch(/^FAILED: .*more than 16 MiB/);
-      const feed = (await feedOfTask(stage, 'long')).map((item) => item.replace(text, 'x'));
+      expect(await stage.run('long-feed', { do: 'emit', text, count: 300 })).toMatch(/^FAILED: .*more than 16 MiB/);
+      const feed = (await feedOfTask(stage, 'long-feed')).map((item) => item.replace(text, 'x'));
       expect(feed).toEqual(['begin 1', ...numbered(258, 'x'), 'end FAILED']);
     },
   },
@@ -55,10 +55,10 @@ export const feedCases: Case[] = [
         { op: 'sleep', name: 'nap', ms: 200 },
         { op: 'step', name: 'llm', ops: [a, b], fails: 1, retries: 1 },
       ];
-      stage.overrule('agent');
-      await stage.submit('agent', { script }, { type: 'steps' });
+      stage.overrule('emitting-agent');
+      await stage.submit('emitting-agent', { script }, { type: 'steps' });
       const oneTry = [expect.stringMatching(/^begin [23] llm$/), 'llm: "a"', 'llm: "b"'];
-      expect(await feedOfTask(stage, 'agent')).toEqual([
+      expect(await feedOfTask(stage, 'emitting-agent')).toEqual([
         'begin 1 plan',
         'plan: "a"',
         ...oneTry,
@@ -66,11 +66,11 @@ export const feedCases: Case[] = [
         'end SUCCEEDED',
       ]);
       const caught = [{ op: 'try', ops: [a], handler: [] }];
-      stage.overrule('outside');
-      expect(await stage.run('outside', { script: caught }, { type: 'steps' })).toMatch(
+      stage.overrule('emits-outside');
+      expect(await stage.run('emits-outside', { script: caught }, { type: 'steps' })).toMatch(
         /^FAILED: .*only inside a step/,
       );
-      expect(await feedOfTask(stage, 'outside')).toEqual(['end FAILED']);
+      expect(await feedOfTask(stage, 'emits-outside')).toEqual(['end FAILED']);
     },
   },
   {
