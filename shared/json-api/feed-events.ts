@@ -36,8 +36,8 @@ export async function feedEvents(context: Context, send: Send): Promise<Response
       Object.assign(place, { node_group: page.node_group, after: page.items.at(-1)?.cursor ?? place.after });
       return page;
     } catch (error) {
-      // An EventSource gives up at any status but 200, so an outage is waited out here.
-      if (![503, 504].includes(toFailure(error).http)) throw error;
+      // An EventSource gives up at any status but 200, so an outage or a limit of calls is waited out here.
+      if (![429, 503, 504].includes(toFailure(error).http)) throw error;
       await systemClock.sleep(outagePauseMs, signal);
       return { items: [], ended: false, node_group: '' };
     } finally {

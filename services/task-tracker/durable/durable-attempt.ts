@@ -123,8 +123,9 @@ export class DurableAttempt {
 
   /** Emits a value for the running step. Outside of steps it fails the run, since each replay would emit it again. */
   emit(value: unknown): Promise<void> {
-    const feed = this.#stepAround()?.feed;
-    if (feed !== undefined) return feed.emit(value);
+    // A callback of a step may outlast it.
+    const feed = runningStep.getStore()?.feed;
+    if (feed?.isOf(this.#context)) return feed.emit(value);
     const error = new DoNotRetry(
       'a durable run emits only inside a step, because other code runs again after each wait',
     );

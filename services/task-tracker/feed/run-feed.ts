@@ -25,22 +25,32 @@ export class RunFeed {
     this.sink = sink;
   }
 
-  /** Throws for a value that is no JSON or beyond a limit. The promise waits for the store once in each MiB. */
+  /**
+   * Throws for a value that is no JSON or beyond a limit. The promise waits for the store once in each MiB, and rejects
+   * if the feed has ended.
+   */
   emit(given: unknown, step = '', begins = false): Promise<void> {
     const json = typeof given === 'string' ? JSON.stringify(given) : plainJson(given, 'the emitted value');
     if (json === '') throw new LtsError('INVALID_ARGUMENT', 'cannot emit undefined; give a JSON value');
     const value = { json, step, begins };
     const usedBytes = bytesAfter(this.#usedBytes, value);
-    this.sink.add(value);
+    try {
+      this.sink.add(value);
+    } catch (error) {
+      return mayBeIgnored(Promise.reject(error));
+    }
     this.#usedBytes = usedBytes;
     this.#weight += weightOf(value);
     if (this.#weight < fullWeight) return done;
     this.#weight = 0;
-    const stored = this.sink.flush();
-    // A runner need not await its values.
-    stored.catch(() => undefined);
-    return stored;
+    return mayBeIgnored(this.sink.flush());
   }
+}
+
+/** Keeps a rejection from ending the process, since a callback may go on emitting after a cancel, and cannot await. */
+export function mayBeIgnored(emitted: Promise<void>): Promise<void> {
+  emitted.catch(() => undefined);
+  return emitted;
 }
 
 export function endedFeedError(what: string): LtsError {

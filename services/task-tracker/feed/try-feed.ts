@@ -1,4 +1,4 @@
-import { endedFeedError, type RunFeed } from './run-feed.ts';
+import { endedFeedError, mayBeIgnored, type RunFeed } from './run-feed.ts';
 
 /** The values of one try of a durable step. The first one gets the mark. */
 export class TryFeed {
@@ -13,11 +13,15 @@ export class TryFeed {
   }
 
   readonly emit = (value: unknown): Promise<void> => {
-    if (this.#hasEnded) throw endedFeedError(`step ${this.#step}`);
+    if (this.#hasEnded) return mayBeIgnored(Promise.reject(endedFeedError(`step ${this.#step}`)));
     const taken = this.#context.feed.emit(value, this.#step, !this.#hasEmitted);
     this.#hasEmitted = true;
     return taken;
   };
+
+  isOf(context: object): boolean {
+    return context === this.#context;
+  }
 
   /** Refuses further values. Returns the wait for the store, if there were any. */
   end(): Promise<void> | undefined {

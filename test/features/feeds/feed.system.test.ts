@@ -1,3 +1,5 @@
+import { AsyncResource } from 'node:async_hooks';
+import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -91,6 +93,33 @@ it('a durable runner that emits outside of a step fails, and runOnce records val
     message: expect.stringContaining('emits only inside a step'),
     emitted: [],
   });
+});
+
+it('a callback may go on emitting after a cancel, and a caller who awaits is told', async () => {
+  const late: (() => Promise<void>)[] = [];
+  const began = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const untilCancel = async (signal: AbortSignal, ...emits: (() => Promise<void>)[]): Promise<void> => {
+    late.push(...emits.map((each) => AsyncResource.bind(each)));
+    began.pop()?.resolve();
+    await once(signal, 'abort');
+  };
+  const plain: Runner = ({ emit, signal }) => untilCancel(signal, () => emit('late'));
+  const agent = durable(({ step, emit }) =>
+    step('llm', (own) => untilCancel(own.signal, ...[emit, own.emit].map((each) => () => each('late')))),
+  );
+  const allBegan = Promise.all(began.map(({ promise }) => promise));
+  const { client } = await played({ workers: { ai: { agent, plain } } });
+  const runs = await client.submitMany(['agent', 'plain'].map((type) => ({ ...job, task_id: type, type })));
+  await allBegan;
+  for (const { instance_id } of runs) {
+    await client.cancel(instance_id);
+    expect(await feedOf(client, { instance_id })).toEqual(['end CANCELLED']);
+  }
+  expect(late).toHaveLength(3);
+  for (const emit of late) {
+    void emit();
+    await expect(emit()).rejects.toThrow(/cannot emit: .* has ended/);
+  }
 });
 
 it('many readers of one client get their own values, and a signal or a cancel ends only one', async () => {
