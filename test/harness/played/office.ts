@@ -1,7 +1,6 @@
 import { Client } from '@grpc/grpc-js';
 import { vi } from 'vitest';
 import { LastRuns } from '../../../services/job-tracker/features/schedules/upkeep/last-runs.ts';
-import { retentionRoundMs } from '../../../services/job-tracker/core/recover/retention.ts';
 import { fromGrpcError } from '../../../shared/errors/grpc-status.ts';
 import { openClient } from '../../../shared/grpc/channel.ts';
 import type { CalendarRule } from '../../../shared/grpc/generated/lts/v1/CalendarRule.ts';
@@ -40,12 +39,6 @@ export class Office {
 
   static async open(postgresUrl?: string): Promise<Office> {
     const office = new Office(await Stage.start(postgresUrl));
-    const { clock } = office.stage;
-    const after = clock.after.bind(clock);
-    // The retention runs only in `purge`. Its timer follows real time, and would delete rows before they are read.
-    clock.after = (ms, callback, options) =>
-      after(ms === retentionRoundMs && options?.unref ? Infinity : ms, callback, options);
-    await office.stage.restartTracker();
     await office.stage.startWorker('g', (host) => ({
       runners: {
         default: async (context) => {

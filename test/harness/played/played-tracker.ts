@@ -64,6 +64,10 @@ export async function startPlayedTracker(site: Site): Promise<PlayedTracker> {
     sendNotice: () => Promise.reject(new Error('there is no channel')),
     consoleUrl: () => '',
   });
+  const { chores } = tracker.deps;
+  const startChores = chores.start.bind(chores);
+  // The retention runs only in `purge`. Its timer follows real time, and would delete rows in the middle of a slow test.
+  chores.start = (often) => startChores((periodMs, chore) => periodMs === retentionRoundMs || often(periodMs, chore));
   await tracker.deps.ownership.open();
   const server = Object.assign(new InProcessServer(clock), { address });
   serve(server, tracker.deps, config, log, undefined);
@@ -81,7 +85,7 @@ export async function startPlayedTracker(site: Site): Promise<PlayedTracker> {
   return {
     tracker,
     server,
-    purge: () => tracker.deps.chores.start((periodMs, chore) => periodMs === retentionRoundMs && chore()),
+    purge: () => startChores((periodMs, chore) => periodMs === retentionRoundMs && chore()),
     stop: async () => {
       server.close();
       tracker.stopTaking();
