@@ -8,7 +8,7 @@ import { join } from 'node:path';
 // All names of the libraries. Node.js checks imported names before it runs any module, and would report a missing one.
 export let DoNotRetry, JobClient, JobFailed, LtsError, Outcome, Postpone, RetryLater, RunAborted, Scheduler, StepFailed;
 export let TaskTracker, createLogger, durable, jobType, joinMetrics, newId, outboxRow, outboxSchema, runOnce, stream;
-export let testScheduler, withHooks;
+export let PartFailed, testScheduler, withHooks;
 
 const root = join(import.meta.dirname, '../..');
 const remedy = existsSync(join(root, 'deploy/build.mjs'))

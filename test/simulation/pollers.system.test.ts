@@ -76,11 +76,11 @@ describe('a worker that polls', () => {
     const leave = new AbortController();
     const left = pollers.take(checked, '', leave.signal);
     leave.abort();
-    expect(await fixture.answer(left)).toEqual([]);
+    expect(await fixture.answer(left)).toEqual({ tasks: [] });
     await fixture.pass(2_000);
-    expect(await fixture.answer(pollers.take(checked, '', new AbortController().signal))).toMatchObject([
-      { attempt: 2 },
-    ]);
+    expect(await fixture.answer(pollers.take(checked, '', new AbortController().signal))).toMatchObject({
+      tasks: [{ attempt: 2 }],
+    });
   });
 
   it('is refused at once beyond the limit of open polls, which holds for its group alone', async () => {
@@ -93,8 +93,8 @@ describe('a worker that polls', () => {
       reason: 'TOO_MANY_CALLS',
       message: expect.stringContaining('group flooded has 2,000 open polls'),
     });
-    expect(await fixture.answer(take('group-1'))).toHaveLength(1);
+    expect(await fixture.answer(take('group-1'))).toMatchObject({ tasks: [{ attempt: 1 }] });
     await fixture.answer(Promise.all(open));
-    expect(await fixture.answer(take('flooded'))).toEqual([]);
+    expect(await fixture.answer(take('flooded'))).toEqual({ tasks: [] });
   });
 });
