@@ -28,6 +28,7 @@ describe('the limits of a caller', () => {
       'JobService/ReadBatch',
       'JobService/SaveJournals',
       'JobService/SaveStream',
+      'JobService/Emit',
       'WorkerService/Work',
       'TaskService/TakeTasks',
       'TaskService/ExtendTask',

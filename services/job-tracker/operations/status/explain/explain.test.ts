@@ -63,7 +63,7 @@ describe('explain', () => {
       runs: () => true,
       confirmed,
       session: { granted },
-      executions: new Set(Array.from({ length: running }, (_, i) => i)),
+      executions: Object.assign(new Set(Array.from({ length: running }, (_, i) => i)), { ahead: 0 }),
     };
     const workers = { all: new Set([worker]), canRun: () => true, peek: () => undefined } as unknown as GroupWorkers;
     const instance = { ...held, state: 'READY' } as InstanceRow;
