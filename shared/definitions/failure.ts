@@ -3,7 +3,7 @@ import type { JobInput } from '../job/new-job.ts';
 /** Name of the input in which the job of a handler gets its `Failure` or `Cancellation` as JSON. */
 export const failureInput = 'lts.failure';
 
-/** What the types of announced handlers add to the type that they handle. */
+/** Suffixes that make the type of an announced handler from the type that it handles. */
 export const failedSuffix = '.failed';
 export const cancelledSuffix = '.cancelled';
 

@@ -41,8 +41,9 @@ class Unsent implements FeedSink {
   close(reason: Error): void {
     this.closed.abort(reason);
     if (this.isEmpty) return;
+    this.#values = [];
     // A negative count marks the loss for later flushes.
-    [this.#values, this.#stored] = [[], -1];
+    this.#stored = -1;
     for (const { reject } of this.#flushes.splice(0)) reject(reason);
   }
 

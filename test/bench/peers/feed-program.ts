@@ -13,7 +13,7 @@ export interface FeedLoad {
   maxValues: number;
 }
 
-/** What the reader has seen. */
+/** Figures that the reader has measured. */
 export interface FeedFigures {
   medianMs: number;
   perSecond: number;

@@ -21,7 +21,8 @@ export const showFeed: ClientHandler<ValuesOf<typeof feedOptions>> = async ({ ar
       const { items, ended } = await target.callOutside('JobService/ReadFeed', { ...request, after });
       for (const item of items) output.item(feedItemOf(item), () => lineOf(item));
       if (ended) return 'ok';
-      [after, isAway] = [items.at(-1)?.cursor ?? after, false];
+      after = items.at(-1)?.cursor ?? after;
+      isAway = false;
     } catch (error) {
       if (!['unavailable', 'timeout'].includes(exitOfError(error)) && toLtsError(error).reason !== 'CANCELLED')
         throw error;

@@ -13,7 +13,7 @@ const retryMs = 500;
 /** Maximum time by which the due time of released runs is ahead of the clock. */
 const maxAheadMs = 50;
 
-/** What the workers of a group can give to the turns of its keys. */
+/** Source of the free slots that the turns of a group's keys may use. */
 interface TurnSupply {
   /** Returns `Promote.room`. */
   roomOf(group: GroupQueue): number;

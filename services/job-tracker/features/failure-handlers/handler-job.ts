@@ -51,7 +51,7 @@ function isCancelled(state: InstanceRow['state']): boolean {
 }
 
 /**
- * Admits the handler's job of an ended run. Returns false if the run needs no further job. Throws if the job is refused for now.
+ * Admits the handler's job of an ended run. Returns false if the run needs no further job. Throws for a temporary refusal.
  *
  * @param onRefused gets a refusal for good
  */

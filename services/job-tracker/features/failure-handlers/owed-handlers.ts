@@ -77,7 +77,9 @@ export class OwedHandlers {
   #next: Promise<number> | undefined;
 
   constructor(deps: OwedHandlerDeps, group: string, owned: OwnedPartition) {
-    [this.#deps, this.#group, this.owned] = [deps, group, owned];
+    this.#deps = deps;
+    this.#group = group;
+    this.owned = owned;
   }
 
   /** Whether it is certain that no task waits for a cancel handler. */

@@ -5,7 +5,7 @@ import { type Batch, type Cursor, lastNumberOf, valuesBefore } from './feed-page
 /** Time for which a stored batch stays in memory. Slower readers read the store. */
 const keptMs = 1_000;
 
-/** What this owner has stored for one attempt. */
+/** Usage and newest batches of one attempt, as stored by this owner. */
 interface Tail {
   /** Number of the last stored value. */
   stored: number;
