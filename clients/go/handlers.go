@@ -47,8 +47,8 @@ type FailureOptions struct {
 	Undoes *bool
 }
 
-// OnFailure registers a handler that runs as a job of its own after each run that ends FAILED or LOST, with the
-// retries of this type. The same worker must Handle the type.
+// OnFailure registers a handler that runs as a job of its own after each run that ends FAILED or LOST, with at
+// least 10 retries. The same worker must Handle the type.
 func (t JobType[T]) OnFailure(w *Worker, handler func(context.Context, *Job[T], *EndedRun) error, options FailureOptions) {
 	t.handleEnds(w, ".failed", &ltspb.TypeRules{Type: t.name, OnFailure: true, OnFailureUndoes: options.Undoes}, handler)
 }

@@ -1614,8 +1614,9 @@ type TypeRules struct {
 	HasKey bool `protobuf:"varint,7,opt,name=has_key,json=hasKey,proto3" json:"has_key,omitempty"`
 	// Limits of the type in the worker's group. The strictest among the connected workers apply. Without `paused`.
 	Limits *TypeLimits `protobuf:"bytes,8,opt,name=limits,proto3" json:"limits,omitempty"`
-	// Announces a failure handler: each run that ends FAILED or LOST starts one job of the type TYPE.failed, with the retries
-	// above and the content that FailureHandler describes. An entry of the catalog for this type takes its place.
+	// Announces a failure handler: each run that ends FAILED or LOST starts one job of the type TYPE.failed, with the content
+	// that FailureHandler describes. It has 10 retries, or those above if they are more. An entry of the catalog for this
+	// type takes its place. A part that is a job counts as a run.
 	OnFailure bool `protobuf:"varint,9,opt,name=on_failure,json=onFailure,proto3" json:"on_failure,omitempty"`
 	// With on_failure: as `undoes` in FailureHandler.
 	OnFailureUndoes *bool `protobuf:"varint,10,opt,name=on_failure_undoes,json=onFailureUndoes,proto3,oneof" json:"on_failure_undoes,omitempty"`

@@ -49,7 +49,7 @@ export interface RunPolicy {
   wasLostAhead?: true | undefined;
   /** The rules that it has from its type. The members above include them. */
   fromType?: JobRules | undefined;
-  /** The handlers that a worker has announced for its type. Parts have none. */
+  /** The handlers that a worker has announced for its type. Of parts, only those that are jobs have any. */
   handlers?: TypeHandlers | undefined;
   /** Whether it is at-most-once only because the run that has added it is. */
   inheritsAtMostOnce?: true | undefined;

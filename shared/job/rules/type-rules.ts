@@ -10,7 +10,7 @@ export type JobRules = { [Name in RuleName]?: NonNullable<Job__Output[Name]> };
 export interface TypeHandlers {
   onFailure?: { undoes?: boolean | undefined } | undefined;
   onCancel?: true | undefined;
-  /** The retries of their jobs. */
+  /** The retries of the type, which their jobs get if they are more than their own. */
   retries: Pick<JobRules, 'max_retry_times' | 'retry_policy'>;
 }
 

@@ -9,7 +9,9 @@ import { storesFor } from '../../kit/sized.ts';
 /** `does` says how the run goes on after it has made its machine. */
 interface Order {
   name: string;
-  does: 'sleep' | 'hold' | 'fail' | 'end' | 'part' | 'large';
+  does: 'sleep' | 'hold' | 'fail' | 'end' | 'part' | 'large' | 'linger';
+  /** The order of a part that it runs first, and the group of that part. */
+  child?: Order & { group?: string };
 }
 
 const createdAt = new Date('2090-05-06T07:08:09Z');
@@ -30,8 +32,7 @@ class Cloud {
 
   constructor(stage: Stage, rules: { max_retry_times?: number; on_worker_loss?: 'FAIL' } = {}) {
     this.#stage = stage;
-    const retries = rules.max_retry_times && { retry_policy: { delay: 5_000, jitter: 0 } };
-    this.vm = jobType<Order>({ type: 'vm', node_group: this.group, ...rules, ...retries });
+    this.vm = jobType<Order>({ type: 'vm', node_group: this.group, ...rules });
   }
 
   /** Lets the next call of a handler throw. */
@@ -51,6 +52,14 @@ class Cloud {
     return id;
   }
 
+  /** Submits a run of a type without handlers, which only runs a part. */
+  async submitParent(child: Order['child']): Promise<string> {
+    const job = { node_group: this.group, task_id: 'tenant', type: 'parent', payload: JSON.stringify(child) };
+    const { instance_id: id } = await this.#stage.during(this.#stage.client.submit(job));
+    await this.#stage.settle();
+    return id;
+  }
+
   async cancel(id: string, options: { skip_handlers?: boolean } = {}): Promise<void> {
     await this.#stage.during(this.#stage.client.cancel({ instance_id: id, ...options }));
     await this.#stage.settle();
@@ -64,15 +73,20 @@ class Cloud {
         this.ends.push(end);
         if (await host.spend(1_000)) this.effects.push(`${kind} ${name}`);
       };
+    const partOf = ({ group = this.group, ...order }: NonNullable<Order['child']>) =>
+      this.vm.part(order.name, order, { node_group: group });
     return {
+      parent: durable(({ job, runPart }) => runPart(partOf(job.json() as Order))),
       ...this.vm.runner(
-        durable(async ({ name, does }: Order, context) => {
+        durable(async ({ name, does, child }: Order, context) => {
           const { step, sleep, runParts } = context;
           await step('create', () => (this.effects.push(`create ${name}`), { id: `vm-${name}`, createdAt }));
           await step('flaky', () => Promise.reject(new Error('no disk')), { max_retry_times: 0 }).catch(
             () => undefined,
           );
           await sleep('boot', 0);
+          if (child) await context.runPart(partOf(child));
+          if (does === 'linger') await host.spend(5_000).then(() => context.signal.throwIfAborted());
           if (does === 'large')
             for (const size of [3, 4, 5]) await step(`dump-${size}`, () => 'x'.repeat(size * 100_000));
           if (does === 'sleep' || does === 'large') await sleep('trial', '30d');
@@ -107,7 +121,7 @@ describe.each(storesFor('postgres'))('announced handlers on %s', (store) => {
     (await stage.during(stage.client.retry({ instance_id: id, ...options }))).jobs[0];
 
   it('a cancel handler gets the payload and the succeeded steps, and the next run waits for its retries', async () => {
-    const cloud = new Cloud(stage, { max_retry_times: 1 });
+    const cloud = new Cloud(stage, { max_retry_times: 0 });
     await cloud.start({ workThreads: 1 });
     const first = await cloud.submit('a', 'hold');
     const next = await cloud.submit('b', 'end', { priority: 7, limit_key: 'acme' });
@@ -224,6 +238,57 @@ describe.each(storesFor('postgres'))('announced handlers on %s', (store) => {
       await stage.advance(5_000);
     }
     expect(cloud.effects).toEqual(['create 0', 'failed 0', 'create 1', 'failed 1']);
+  });
+
+  it('a part gets the handlers of its type once, at any depth and in another group, unless the cancel skips them', async () => {
+    const [cloud, other] = [new Cloud(stage), new Cloud(stage)];
+    for (const each of [cloud, other]) await each.start();
+    const far = { name: 'far', does: 'sleep', group: other.group } as const;
+    const cancelled = await cloud.submitParent({ name: 'near', does: 'end', child: far });
+    await stage.advance(2_000);
+    await cloud.cancel(cancelled);
+    await stage.restartTracker();
+    await stage.advance(15_000);
+    const skipped = await cloud.submitParent({ name: 'kept', does: 'end', child: far });
+    await stage.advance(2_000);
+    await cloud.cancel(skipped, { skip_handlers: true });
+    const failed = await cloud.submitParent({ name: 'broken', does: 'fail' });
+    await stage.advance(5_000);
+    expect(cloud.effects).toEqual(['create near', 'cancelled near', 'create kept', 'create broken', 'failed broken']);
+    expect(other.effects).toEqual(['create far', 'cancelled far', 'create far']);
+    expect(cloud.ends).toMatchObject([{ steps: { create: { id: 'vm-near' } } }, { task_id: 'broken' }]);
+
+    await expect(retry(cancelled, { nothing_undone: true })).rejects.toThrow(
+      /part near .* cancel handler vm.cancelled/,
+    );
+    await expect(retry(failed)).rejects.toThrow(/part broken .* failure handler vm.failed/);
+    expect(await retry(skipped)).toMatchObject({ outcome: 'RETRY_OUTCOME_ACCEPTED' });
+    await stage.during(stage.client.erase({ instance_id: failed }));
+    const handler = { node_group: cloud.group, task_id: `failure:${cloud.ends[1]?.instance_id}` };
+    expect(await stage.during(stage.client.get(handler))).toMatchObject({ erased: true });
+  });
+
+  it.each(['sleep', 'linger'] as const)('the next run waits for the clean-up of a part that does %s', async (does) => {
+    const cloud = new Cloud(stage);
+    await cloud.start();
+    await cloud.cancel(await cloud.submitParent({ name: 'a', does }));
+    await cloud.submitParent({ name: 'b', does: 'end' });
+    await stage.advance(8_000);
+    expect(cloud.effects).toEqual(['create a', 'cancelled a', 'create b']);
+  });
+
+  it('the steps of a workflow get no handler, nor does a part whose type has an entry', async () => {
+    const [cloud, other] = [new Cloud(stage), new Cloud(stage)];
+    for (const each of [cloud, other]) await each.start();
+    const steps = [cloud, other].map(({ group, vm }) => ({ name: group, job: vm.step({ name: 'a', does: 'fail' }) }));
+    await stage.during(stage.client.submit({ node_group: cloud.group, task_id: 'flow', workflow: { steps } }));
+    await stage.advance(5_000);
+    await stage.during(
+      stage.client.apply({ owner: cloud.group, revision: 1, jobs: [], failure_handlers: [cloud.vm.failureHandler] }),
+    );
+    await cloud.submitParent({ name: 'b', does: 'fail' });
+    await stage.advance(5_000);
+    expect([cloud.effects, other.effects]).toEqual([['create a', 'create b'], ['create a']]);
   });
 
   it('names the largest results if they do not fit, and is erased with its run', async () => {

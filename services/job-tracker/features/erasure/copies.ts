@@ -6,7 +6,7 @@ import { runPages } from '../../store/find-runs.ts';
 import { rerunIdOf } from '../../store/rerun-id.ts';
 import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 
-export type End = Pick<InstanceRow, 'id' | 'endedAt'>;
+export type End = Pick<InstanceRow, 'id' | 'endedAt' | 'handlers'>;
 
 /** Returns the first run in the chain of retries that leads to this one, as far as they are kept. */
 export async function firstOfChain(store: WithStatus<'listInstances'>, run: InstanceRow): Promise<InstanceRow> {
@@ -19,13 +19,16 @@ export async function firstOfChain(store: WithStatus<'listInstances'>, run: Inst
   return run;
 }
 
-/** Returns the failure handler and the retry of an ended run, and the retries of the parts and steps below it. */
+/** Returns the handlers and the retries of an ended run, and of the parts and steps below it. */
 export async function copiesOf(
   store: WithStatus<'findInstances'>,
   run: End,
   below: readonly End[],
 ): Promise<InstanceRow[]> {
-  const ids = [handlerIdOf(run), ...[run, ...below].map(rerunIdOf)];
+  const ids = [
+    ...[run, ...below.filter(({ handlers }) => handlers)].map(handlerIdOf),
+    ...[run, ...below].map(rerunIdOf),
+  ];
   const copies: InstanceRow[] = [];
   for (let at = 0; at < ids.length;) {
     const found = await store.status.findInstances(ids.slice(at, at + 1_000));

@@ -72,6 +72,8 @@ export async function eraseRuns(
         const parts = await runsBelow(deps, each, options);
         if (await isAnyLive(deps, [...parts, each]))
           return spared('it has a retry, a part or a step that has not ended');
+        if (parts.some(({ mayStartHandler }) => mayStartHandler))
+          return spared('the handler of one of its parts may not have started');
         below.push(parts);
         for (const copy of options.withCopies ? await copiesOf(store, each, parts) : [])
           if (options.reaches(copy.nodeGroup)) family.set(copy.id, copy);
@@ -87,15 +89,18 @@ export async function eraseRuns(
   });
 }
 
+type Below = End & { mayStartHandler: boolean };
+
 /** Returns the parts and steps of a run at any depth, the inner ones first. */
-async function runsBelow(deps: EraseDeps, run: InstanceRow, options: EraseOptions): Promise<End[]> {
+async function runsBelow(deps: EraseDeps, run: InstanceRow, options: EraseOptions): Promise<Below[]> {
   const { status } = deps.store;
   const isWorkflow = run.type === builtInTypes.workflow;
-  const found: End[][] = [];
+  const found: Below[][] = [];
   const add = async (row: InstanceRow): Promise<void> => {
     // The parts that a plain part adds belong to its run.
     if (row.step || row.parent === undefined) found.push(await runsBelow(deps, row, options));
-    found.push([{ id: row.id, endedAt: row.endedAt }]);
+    const { id, endedAt, handlers } = row;
+    found.push([{ id, endedAt, handlers, mayStartHandler: deps.announcedHandlers.mayStart(row) }]);
   };
   for await (const parts of partPages(deps.store, run)) for (const part of parts) await add(part);
   const proxied = isWorkflow && jobOfProxy(await status.findInstance({ id: run.id }));

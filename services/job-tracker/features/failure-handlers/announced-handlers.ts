@@ -85,12 +85,16 @@ export class AnnouncedHandlers {
   heldUntil(execution: Execution, job: Buffer): Promise<number | undefined> | undefined {
     const { id, nodeGroup, policy } = execution;
     // Later attempts count too: an owner may have died before it could undo the first.
-    const owed = policy.parent === undefined ? this.#owedOf(nodeGroup, policy.handlers !== undefined) : undefined;
+    const isPart = policy.parent !== undefined;
+    const hasHandlers = policy.handlers !== undefined;
+    const owed = isPart && !hasHandlers ? undefined : this.#owedOf(nodeGroup, hasHandlers);
     if (owed === undefined) return undefined;
     owed.isBusy = true;
     if (owed.isSettled) return undefined;
     const { clock } = this.#deps;
     const decide = (): number | undefined => {
+      // A part waits only for the watermark.
+      if (isPart) return undefined;
       const { task_id: taskId } = readGivenFields(job);
       if (owed.cancelledOf(taskId) === undefined) return undefined;
       this.#groups

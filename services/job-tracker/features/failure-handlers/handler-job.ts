@@ -26,6 +26,20 @@ export interface Handler extends RuleFields {
   type: string;
   handler_type: string;
   undoes?: boolean | undefined;
+  /** Whether it also handles parts, which no entry does. */
+  handlesParts?: boolean;
+}
+
+/** The retries of an announced handler: about five minutes, which outlast a blip and do not hold the next run for long. */
+const handlerRetries: JobRules = {
+  max_retry_times: 10,
+  retry_policy: { law: 'RETRY_LAW_EXPONENTIAL', delay: 1_000, max_delay: 60_000, delays: [], jitter: 0.2 },
+};
+
+/** Returns the retries of a run's announced handlers. Those of its type count only if they are more. */
+export function retriesOf({ handlers }: InstanceRow): JobRules {
+  const ofType = handlers?.retries ?? {};
+  return (ofType.max_retry_times ?? 0) > (handlerRetries.max_retry_times ?? 0) ? ofType : handlerRetries;
 }
 
 /** Maximum length of the message. */
@@ -46,7 +60,7 @@ export function wantsFailureHandler({ state, handlers, skipsHandlers }: Instance
   return (state === 'FAILED' || state === 'LOST') && handlers?.onFailure !== undefined && !skipsHandlers;
 }
 
-function isCancelled(state: InstanceRow['state']): boolean {
+export function isCancelled(state: InstanceRow['state']): boolean {
   return state === 'CANCELLED' || state === 'REPLACED';
 }
 
@@ -66,7 +80,8 @@ export async function admitHandler(
   const { job: bytes, runState } = (await store.status.findInstance({ id: run.id })) ?? {};
   const job = bytes && decodeJob(bytes);
   // A step in another group has no parent. A handler stays one after its entry has changed.
-  if (!job || job.root_run || Object.hasOwn(job.inputs, failureInput)) return false;
+  if (!job || ((job.root_run || run.parent) && !handler.handlesParts) || Object.hasOwn(job.inputs, failureInput))
+    return false;
   const facts = {
     instance_id: run.id,
     task_id: run.taskId,

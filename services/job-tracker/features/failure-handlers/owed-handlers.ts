@@ -4,6 +4,9 @@
  * The owner hears of each end, and keeps the run until its handler's job is admitted, or for a cancel until that job has ended.
  * The store has a watermark, before which all jobs are admitted. A new owner reads the ends after it, and the live jobs of
  * cancel handlers. No run of the group begins before that, nor before the first watermark is stored.
+ *
+ * The cancel handler of a part holds the task of its outermost run. That run may end before its parts, so it is kept until
+ * they have stopped, also if it has no handler itself.
  */
 import { cancelledSuffix, cleanUpPrefix, failedSuffix } from '../../../../shared/definitions/failure.ts';
 import { messageOf } from '../../../../shared/errors/lts-error.ts';
@@ -12,21 +15,25 @@ import type { Clock } from '../../../../shared/time/clock.ts';
 import type { KeyHolds } from '../../core/complete/keys/key-holds.ts';
 import type { CommitPipeline } from '../../core/queue/commit-pipeline.ts';
 import type { OwnedPartition } from '../../core/queue/owned-groups.ts';
+import { hasParts } from '../../core/queue/part-pages.ts';
 import type { Catalog, DocumentKind } from '../../store/catalog/catalog.ts';
 import { runPages } from '../../store/find-runs.ts';
 import type { AttemptRow, InstanceRow, WithStatus } from '../../store/status-store.ts';
 import { handlersByGroup } from './failure-handlers.ts';
+import { outermostIfHandled } from './handled-runs.ts';
 import {
   admitHandler,
   type Handler,
   handlerIdOf,
   type HandlerJobDeps,
+  isCancelled,
+  retriesOf,
   wantsCleanUp,
   wantsFailureHandler,
 } from './handler-job.ts';
 
 export interface OwedHandlerDeps extends HandlerJobDeps {
-  store: HandlerJobDeps['store'] & WithStatus<'listInstances' | 'listLive' | 'listAttempts'>;
+  store: HandlerJobDeps['store'] & WithStatus<'listInstances' | 'listLive' | 'listAttempts' | 'listByIds' | 'findJobs'>;
   catalog: Catalog;
   pipeline: Pick<CommitPipeline, 'barrier'>;
   keyHolds: Pick<KeyHolds, 'findLiveBelow'>;
@@ -49,6 +56,8 @@ const pageSize = 20;
 interface Owed {
   /** The ended run, without its job. */
   run: InstanceRow;
+  /** The task whose runs wait for it. */
+  heldTask: string | undefined;
   isAdmitted: boolean;
 }
 
@@ -64,7 +73,7 @@ export class OwedHandlers {
   readonly #group: string;
   /** By the id of the handler's job. */
   readonly #owed = new Map<string, Owed>();
-  /** The cancelled runs among them, by task. */
+  /** The cancelled runs among them, by the task that they hold. */
   readonly #cancelled = new Map<string, Set<string>>();
   /** The parts whose end a cancel handler waits for. */
   readonly #awaited = new Set<string>();
@@ -108,14 +117,12 @@ export class OwedHandlers {
     this.isBusy = true;
     const reading: Promise<void> = this.#deps.store.status
       .findInstance({ id })
-      .then(
-        (run) => void (run && this.#add(run) && this.pass()),
-        () => {
-          // The next load finds the run.
-          this.#isLoaded = false;
-          this.#failedReads++;
-        },
-      )
+      .then(async (run) => void (run && (await this.#add(run)) && this.pass()))
+      .catch(() => {
+        // The next load finds the run.
+        this.#isLoaded = false;
+        this.#failedReads++;
+      })
       .then(() => void this.#reads.delete(reading));
     this.#reads.add(reading);
   }
@@ -143,7 +150,7 @@ export class OwedHandlers {
     this.knownUntil = startedAt;
     this.#awaited.clear();
     const open = [...this.#owed].filter(([, { isAdmitted }]) => !isAdmitted);
-    const byKind = Object.groupBy(open, ([, { run }]) => (wantsCleanUp(run) ? 'cancels' : 'failures'));
+    const byKind = Object.groupBy(open, ([, { run }]) => (isCancelled(run.state) ? 'cancels' : 'failures'));
     let [admitted, refusal] = [0, undefined as string | undefined];
     // A full backlog refuses only the handlers of failures.
     for (const list of [byKind.cancels ?? [], byKind.failures ?? []])
@@ -162,12 +169,19 @@ export class OwedHandlers {
 
   /** Admits the job of a handler, unless parts still run. Resolves with whether it has. */
   async #start(id: string, owed: Owed): Promise<boolean> {
-    const { store, keyHolds, onError } = this.#deps;
+    const { store, keyHolds, pipeline, onError } = this.#deps;
     const { run } = owed;
-    const isCleanUp = wantsCleanUp(run);
+    const isCleanUp = isCancelled(run.state);
     const hasBegun = !isCleanUp || (await store.status.listAttempts(run.id)).some(mayHaveBegun);
     const livePart = isCleanUp && hasBegun ? await keyHolds.findLiveBelow(run.id) : undefined;
     if (livePart !== undefined) return (this.#awaited.add(livePart), false);
+    if (isCleanUp && !wantsCleanUp(run)) {
+      // The ends of its parts must be known, since they hold the task from now on.
+      await pipeline.barrier();
+      await this.known();
+      this.#remove(id);
+      return false;
+    }
     const isAdmitted = hasBegun && (await admitHandler(this.#deps, run, this.#handlerOf(run), onError));
     // An earlier owner may have admitted it.
     const lives = isCleanUp && (isAdmitted || (await store.status.findInstance({ id }))?.endedAt === 0);
@@ -178,28 +192,34 @@ export class OwedHandlers {
 
   #handlerOf(run: InstanceRow): Handler {
     const { type, handlers } = run;
-    if (wantsCleanUp(run)) return { type, handler_type: type + cancelledSuffix, ...handlers?.retries };
+    const announced = { type, handlesParts: true, ...retriesOf(run) };
+    if (wantsCleanUp(run)) return { ...announced, handler_type: type + cancelledSuffix };
     const declared = handlersByGroup(this.#deps.catalog).get(this.#group)?.get(type)?.value;
-    const announced = { type, handler_type: type + failedSuffix, ...handlers?.retries, ...handlers?.onFailure };
-    return declared ?? announced;
+    return declared ?? { ...announced, handler_type: type + failedSuffix, ...handlers?.onFailure };
   }
 
-  #add(run: InstanceRow): boolean {
-    const [id, isCleanUp] = [handlerIdOf(run), wantsCleanUp(run)];
-    if (!(isCleanUp || wantsFailureHandler(run)) || this.#owed.has(id)) return false;
-    this.#owed.set(id, { run: { ...run, job: undefined, runState: undefined }, isAdmitted: false });
-    if (isCleanUp) this.#cancelled.getOrInsertComputed(run.taskId, () => new Set()).add(run.id);
+  async #add(run: InstanceRow): Promise<boolean> {
+    const { store } = this.#deps;
+    const isOwed =
+      wantsCleanUp(run) || wantsFailureHandler(run) || (mayLeaveParts(run) && (await hasParts(store, run)));
+    const outermost = isOwed ? await outermostIfHandled(store, run) : undefined;
+    if (outermost === undefined) return false;
+    const id = handlerIdOf(run);
+    if (this.#owed.has(id)) return false;
+    const heldTask = isCancelled(run.state) && outermost.nodeGroup === this.#group ? outermost.taskId : undefined;
+    this.#owed.set(id, { run: { ...run, job: undefined, runState: undefined }, heldTask, isAdmitted: false });
+    if (heldTask !== undefined) this.#cancelled.getOrInsertComputed(heldTask, () => new Set()).add(run.id);
     return true;
   }
 
   #remove(id: string): void {
-    const { run } = this.#owed.get(id) ?? {};
-    if (run === undefined) return;
+    const { run, heldTask } = this.#owed.get(id) ?? {};
     this.#owed.delete(id);
-    const cancelled = this.#cancelled.get(run.taskId);
+    if (run === undefined || heldTask === undefined) return;
+    const cancelled = this.#cancelled.get(heldTask);
     if (!cancelled?.delete(run.id) || cancelled.size > 0) return;
-    this.#cancelled.delete(run.taskId);
-    this.#deps.onCleanedUp(run.taskId);
+    this.#cancelled.delete(heldTask);
+    this.#deps.onCleanedUp(heldTask);
   }
 
   async #load(): Promise<void> {
@@ -211,15 +231,15 @@ export class OwedHandlers {
     // A watermark in the future is left by a clock that was set back.
     const from = Math.min(this.#savedUntil, clock.now() - lagMs);
     const states = ['FAILED', 'LOST', 'CANCELLED', 'REPLACED'] as const;
-    for await (const runs of runPages(store, { nodeGroup: this.#group, states, from }))
-      for (const run of runs) this.#add(run);
+    for await (const runs of runPages(store, { nodeGroup: this.#group, states, from }, 1_000, { withParts: true }))
+      await Promise.all(runs.map((run) => this.#add(run)));
     // The ids of runs begin with a digit or one of the first letters.
     for (let after: string | undefined = cleanUpPrefix; after !== undefined;) {
       const { rows, nextAfter } = await store.status.listLive(this.#group, after, 1_000, `${cleanUpPrefix}g`);
       for (const { taskId, type } of rows) {
         const id = taskId.slice(cleanUpPrefix.length);
         const run = type.endsWith(cancelledSuffix) && isId(id) && (await store.status.findInstance({ id }));
-        if (run) this.#add(run);
+        if (run) await this.#add(run);
       }
       after = nextAfter;
     }
@@ -244,6 +264,11 @@ export class OwedHandlers {
       throw new Error(`the handlers of group ${this.#group} have another owner`);
     this.#savedUntil = readUntil;
   }
+}
+
+/** Whether an outermost run may have parts that stop after its end, and get cancel handlers then. */
+function mayLeaveParts({ state, parent, attempts, skipsHandlers }: InstanceRow): boolean {
+  return isCancelled(state) && parent === undefined && attempts > 0 && !skipsHandlers;
 }
 
 /** Whether an attempt may have called the runner. One that is lost may have. */

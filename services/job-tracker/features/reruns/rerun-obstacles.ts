@@ -35,6 +35,7 @@ import {
   type CurrentJob,
   currentStep,
   fromStepOptions,
+  reviewHandler,
   reviewLaterSteps,
   reviewUndoneSteps,
   undoneStepsOf,
@@ -226,7 +227,12 @@ export async function reviewStep(store: ObstacleStore, id: string, current: Curr
     const there = await runElsewhere(store, row);
     return there ? reviewStep(store, there.id, current) : [];
   }
-  if (!job.workflow) return [...durableObstacles(await journalOf(store, row)), ...(await runnerObstacles(store, row))];
+  if (!job.workflow)
+    return [
+      ...durableObstacles(await journalOf(store, row)),
+      ...(await runnerObstacles(store, row)),
+      ...(row.handlers ? await reviewHandler(store, undefined, row) : []),
+    ];
   const { resumed, later, keptUndone, unknown } = await stepsOf(store, row, null, current);
   const reviews = [unknown ? gapObstacle : []];
   for (const [name, inner] of resumed)

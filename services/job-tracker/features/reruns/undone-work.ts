@@ -13,6 +13,7 @@ import { obstacle, type PlanRow } from '../../../../shared/rerun/plan.ts';
 import type { ObstacleStore } from '../../core/history/done-work.ts';
 import { hasParts } from '../../core/queue/part-pages.ts';
 import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
+import { outermostIfHandled } from '../failure-handlers/handled-runs.ts';
 import { wantsCleanUp } from '../failure-handlers/handler-job.ts';
 import { jobOf } from '../waiting/run-state.ts';
 
@@ -100,20 +101,24 @@ export function fromStepOptions(names: readonly string[]): string {
   return names.map((name) => `--from-step ${name}`).join(' ');
 }
 
-/** Reviews the failure handler or the cancel handler of a run, if the run has work that a rerun would keep. */
+/**
+ * Reviews the failure handler or the cancel handler of a run, if the run has work that a rerun would keep.
+ *
+ * @param catalog undefined for a part, whose handlers are announced
+ */
 export async function reviewHandler(
   store: ObstacleStore,
-  catalog: HandlerEntries,
+  catalog: HandlerEntries | undefined,
   row: InstanceRow,
 ): Promise<PlanRow[]> {
   const hasWork = async (): Promise<boolean> =>
     Boolean(row.runState?.checkpoint) || hasParts(store, row, ['SUCCEEDED']);
   // Its job may still wait for the parts to stop, and then runs before the retry.
-  if (wantsCleanUp(row) && !jobOf(row).root_run)
+  if (wantsCleanUp(row) && (await outermostIfHandled(store, row)))
     return obstacle('CHANGED', (await hasWork()) && `its cancel handler ${row.type}${cancelledSuffix} ${undoneText}`);
   const handler = await store.status.findInstance({ nodeGroup: row.nodeGroup, taskId: `failure:${row.id}` });
   if (!handler || !(await hasWork())) return [];
-  const entries = [...catalog.entries('handler').values()]
+  const entries = [...(catalog?.entries('handler').values() ?? [])]
     .map(({ value }) => value)
     .filter((each) => each.node_group === row.nodeGroup && each.handler_type === handler.type);
   const entry = entries.find(({ type }) => type === row.type) ?? entries.find(({ type }) => type === '*');

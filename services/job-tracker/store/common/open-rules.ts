@@ -9,6 +9,7 @@ import type { Job__Output } from '../../../../shared/grpc/generated/lts/v1/Job.t
 import { retryLawOf } from '../../../../shared/job/ends/retry-delay.ts';
 import { type RuleName, ruleNames, setsRule } from '../../../../shared/job/rules/run-rules.ts';
 import { type DeclaredRules, type JobRules, withoutZeroRules } from '../../../../shared/job/rules/type-rules.ts';
+import { isJobPart } from '../../../../shared/workflow/batches.ts';
 import type { RunPolicy } from '../queue-rows.ts';
 
 /** The bits of `RunPolicy.open`. They are stored, so they must not change. */
@@ -60,7 +61,8 @@ export function withTypeRules(policy: RunPolicy, rules: DeclaredRules | undefine
 }
 
 function withHandlers(policy: RunPolicy, { handlers }: DeclaredRules): RunPolicy {
-  return policy.parent !== undefined || isDeepStrictEqual(handlers, policy.handlers) ? policy : { ...policy, handlers };
+  const getsNone = policy.parent !== undefined && !isJobPart(policy);
+  return getsNone || isDeepStrictEqual(handlers, policy.handlers) ? policy : { ...policy, handlers };
 }
 
 function fill(policy: RunPolicy, rules: JobRules): RunPolicy {

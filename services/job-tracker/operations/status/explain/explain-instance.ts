@@ -92,7 +92,7 @@ export async function explainTarget(deps: ExplainDeps, request: Target): Promise
 function explainCleanUp(runId: string): WaitCause {
   return {
     reason: 'WAIT_REASON_SAME_TASK_RUNNING',
-    message: `it waits until the parts of run ${runId} have stopped, and its cancel handler (task ${cleanUpPrefix}${runId}) has ended`,
+    message: `it waits until the parts of run ${runId} have stopped, and any cancel handler of it (task ${cleanUpPrefix}${runId}) has ended`,
   };
 }
 

@@ -72,7 +72,7 @@ public final class Worker implements AutoCloseable {
   }
 
   /**
-   * Registers code that runs as a job of its own after each run that ends FAILED or LOST, with the retries of the type. This worker must
+   * Registers code that runs as a job of its own after each run that ends FAILED or LOST, with at least 10 retries. This worker must
    * also have its runner. A retry that keeps work of such a run needs --nothing-undone.
    */
   public <T> Worker onFailure(JobType<T> type, JobType.EndHandler<T> handler) {
