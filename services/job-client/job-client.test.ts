@@ -358,9 +358,8 @@ describe('the FailStore', () => {
     const client = connect({ trackers: [`127.0.0.1:${port}`], dataDir });
     const first = await client.submit(job('a'));
     expect(first.outcome).toBe('SUBMIT_OUTCOME_STORED_LOCALLY');
-    expect((await client.cancel({ instance_id: first.instance_id ?? '', node_group: 'g' })).outcome).toBe(
-      'CANCEL_OUTCOME_STORED_LOCALLY',
-    );
+    const skipping = { instance_id: first.instance_id ?? '', node_group: 'g', skip_handlers: true };
+    expect((await client.cancel(skipping)).outcome).toBe('CANCEL_OUTCOME_STORED_LOCALLY');
     const tracker = new FakeTrackerForClients();
     trackers.push(tracker);
     const gate = new Gate();
@@ -391,6 +390,7 @@ describe('the FailStore', () => {
       second.instance_id,
       `cancel ${second.instance_id}`,
     ]);
+    expect([tracker.cancels[0], tracker.cancels.at(-1)].map((each) => each?.skip_handlers)).toEqual([true, false]);
     await eventually(async () => (await client.submit(job('a'))).outcome === 'SUBMIT_OUTCOME_ACCEPTED');
   });
 

@@ -176,8 +176,8 @@ export class TaskTracker {
     const allowsAny = Object.values({ ...allow }).some((list) => list?.length);
     const { builtInRunners } = allowsAny ? await import('./built-in/built-in-runners.ts') : {};
     const builtIn = builtInRunners?.(allow, { ...settings, secrets, connections: routes, clock: systemClock }) ?? {};
-    const inThread = clock.test ? onThisThread : threads?.perform.bind(threads);
-    const table = makeRunnerTable(runners, inThread, builtIn);
+    const table = makeRunnerTable(runners, clock.test ? onThisThread : threads?.perform.bind(threads), builtIn);
+    const typeRules = typeRulesOf(runners);
     const api = tracing ?? (url === undefined ? undefined : await loadTracing(url));
     this.#watchRunners(runners);
     const open = await openStream();
@@ -199,7 +199,7 @@ export class TaskTracker {
     }));
     this.#testWatch = clock.test?.watch(() => pool.busy());
     const links = { claims: claims.shared, directLog: directLogOf(this.#log), access: this.#access };
-    const offer = { tags, types: table.types, typeRules: typeRulesOf(runners), incarnation: this.incarnation, version };
+    const offer = { tags, types: table.types, typeRules, incarnation: this.incarnation, version };
     const listener = { take: this.#take.bind(this), died: this.#died.bind(this) };
     this.#thread = open({ ...settings, ...links, ...offer }, listener);
     await this.#started.promise;

@@ -1,4 +1,5 @@
 /* The rules and limits of a job type, as its runner carries them to the worker's Hello. */
+import { LtsError } from '../../../shared/errors/lts-error.ts';
 import type { TypeRules } from '../../../shared/grpc/generated/lts/v1/TypeRules.ts';
 import { message } from '../../../shared/job/field-checks.ts';
 import { typeLimitChecks } from '../../../shared/job/limit-fields.ts';
@@ -22,13 +23,19 @@ export function declarationOf(fields: RuleFields, hasKey: boolean, limits: JobTy
   return { ...rulesIn(fields), has_key: hasKey, ...(limits && { limits: limitsCheck(limits, 'limits') }) } as TypeRules;
 }
 
-/** Returns the declarations of the typed runners, with the handlers that are beside them. */
+/**
+ * Returns the declarations of the typed runners, with the handlers that are beside them. Throws INVALID_ARGUMENT for an
+ * `onCancel` without its runner, which would never run. An `onFailure` may have an entry instead.
+ */
 export function typeRulesOf(runners: Runners): TypeRules[] {
   const origins = originsOf(runners);
   const announced = Map.groupBy(
     [...origins.values()].flatMap((each) => each.announces ?? []),
     ({ type }) => type,
   );
+  for (const [type, handlers] of announced)
+    if (origins.get(type)?.rules === undefined && handlers.some((each) => each.on_cancel))
+      throw new LtsError('INVALID_ARGUMENT', `the worker has onCancel of ${type}, but not its runner; give it both`);
   return [...origins].flatMap(([type, { rules }]) =>
     rules === undefined ? [] : [Object.assign({ ...rules, type }, ...(announced.get(type) ?? [])) as TypeRules],
   );

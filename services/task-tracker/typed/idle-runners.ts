@@ -60,8 +60,7 @@ export class IdleRunners {
       if (nodeGroup !== '' && !served.has(`${nodeGroup} ${type}`))
         this.#warn(`the jobs of ${type} go to group ${nodeGroup}, but its runner is in group ${this.#group}`);
       const isAlone = announces !== undefined && nodeGroup === this.#group && !own.has(announces.type);
-      if (isAlone && announces.on_cancel) this.#warn(notAnnounced('onCancel', announces.type));
-      if (!isAlone || announces.on_cancel) this.#origins.delete(type);
+      if (!isAlone) this.#origins.delete(type);
     }
     if (this.#origins.size === 0) return;
     const timer = this.#calls.clock.after(applyWithinMs, () => this.checkHandlers(), { unref: true, exact: true });
@@ -90,7 +89,7 @@ export class IdleRunners {
         if (value?.handler?.node_group === this.#group) missing.delete(value.handler.handler_type);
       token = page.next_page_token;
     } while (token !== '');
-    for (const { announces } of missing.values()) if (announces) this.#warn(notAnnounced('onFailure', announces.type));
+    for (const { announces } of missing.values()) if (announces) this.#warn(notAnnounced(announces.type));
   }
 
   #warn(warning: string): void {
@@ -98,6 +97,6 @@ export class IdleRunners {
   }
 }
 
-function notAnnounced(handler: string, type: string): string {
-  return `this worker cannot announce ${handler} of ${type}; give it the runner of ${type} too`;
+function notAnnounced(type: string): string {
+  return `this worker cannot announce onFailure of ${type}; give it the runner of ${type} too`;
 }

@@ -76,6 +76,7 @@ async function contentOf(store: QueueStore): Promise<unknown> {
     jobs: await Promise.all(rows.map(({ id }) => store.status.findInstance({ id }))),
     attempts: await Promise.all(rows.map(({ id }) => store.status.listAttempts(id))),
     logs: await Promise.all(rows.map(({ id }) => store.status.listLogs(id, 0, 0, 100))),
+    feeds: await Promise.all(rows.map(({ id }) => store.status.listFeed(id, 1, 0, 9))),
     chunks: await Promise.all(rows.map(({ id }) => store.status.listChunks(id, 1, 9, true))),
     messages: await Promise.all(rows.map(({ id }) => store.status.listMessages(id, [], 0, 9))),
     schedules: await store.status.listSchedules({ nodeGroup: '', state: undefined, after: undefined, limit: 100 }),
@@ -101,6 +102,7 @@ it('the copy has schedules, waiting jobs, owed results, limits, ended jobs and t
   await open.commit([message(done.id, 'unread'), saveJournal(done.id, 1, '', change), finish(doneSeq)]);
   await open.store.appendLogs('group', [
     { id: done.id, attempt: 1, at: t0, level: 'INFO', text: 'a line', truncated: false },
+    { id: done.id, attempt: 1, at: t0, level: 'INFO', text: 'values', truncated: false, emitted: 2 },
   ]);
   const dead = admit({ taskId: 'dead', ...owing });
   await open.one(finish(await open.running(dead), { next: { state: 'FAILED' } }));

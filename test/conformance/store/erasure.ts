@@ -21,11 +21,14 @@ export function erasure(fixture: () => StoreFixture): void {
     const seq = await open.running(run);
     await open.commit([live, save(id, 1, 'secret'), signal(id, 'paid', 'secret')]);
     await open.one(finish(seq, { end, next: { state: 'FAILED' } }));
-    await store.appendLogs('group', [line]);
+    const lines = [line, { ...line, emitted: 1 }];
+    await store.appendLogs('group', lines);
+    expect((await store.status.listFeed(id, 1, 0, 9)).rows).toHaveLength(1);
     expect(await store.status.findOwed([id, live.id])).toEqual([id]);
     await store.erase([id, live.id]);
     await store.erase([id]);
-    await store.appendLogs('group', [line]);
+    await store.appendLogs('group', lines);
+    expect((await store.status.listFeed(id, 1, 0, 9)).rows).toEqual([]);
     await open.one({
       kind: 'late',
       partition: 0,

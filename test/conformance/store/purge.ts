@@ -24,7 +24,10 @@ export function purging(fixture: () => StoreFixture): void {
     const ignored = admit({ taskId: 'live', nodeGroup: 'group' });
     await open.store.appendLogs(
       'group',
-      [gone, young].map((id) => ({ id, attempt: 1, at: t0, level: 'INFO', text: 'x', truncated: false })),
+      [gone, young].flatMap((id) => {
+        const line = { id, attempt: 1, at: t0, level: 'INFO', text: 'x', truncated: false } as const;
+        return [line, { ...line, emitted: 1 }];
+      }),
     );
     expect(await open.one({ ...ignored, taskId: 'ready' })).toMatchObject({ result: 'accepted' });
     expect(await open.store.purge(t0 + 20, 100)).toBe(1);
@@ -32,6 +35,8 @@ export function purging(fixture: () => StoreFixture): void {
     expect(await open.store.status.listAttempts(gone)).toEqual([]);
     expect((await open.store.status.listLogs(gone, 0, 0, 10)).rows).toEqual([]);
     expect((await open.store.status.listLogs(young, 0, 0, 10)).rows).toHaveLength(1);
+    expect((await open.store.status.listFeed(gone, 1, 0, 9)).rows).toEqual([]);
+    expect((await open.store.status.listFeed(young, 1, 0, 9)).rows).toHaveLength(1);
     expect(await open.store.readFeedback('clients', allPartitions, 0, t0 + 99, 10)).toMatchObject([{ id: young }]);
     expect(await open.stateOf(young)).toBe('SUCCEEDED');
     expect(await open.stateOf(live)).toBe('EXECUTING');

@@ -137,6 +137,7 @@ it('has options, runs, limits, schedules, steps, parts and dataflow without prot
     'dataflow 5 [[1, 2], [3, 4], [5]]',
     'key-rate [bank@0, bank@1, other@0]',
     'computed-key true',
+    'lone-handler true',
     'in-order [after the retry@15]',
     'even 3',
     'backlog [waits@23]',

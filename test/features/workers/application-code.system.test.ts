@@ -138,11 +138,14 @@ describe('without a logger', () => {
     const applied = await played({ workers: { mail: alone } });
     await applied.client.apply({ owner: 'o', revision: 1, jobs: [], failure_handlers: [mail.failureHandler] });
     await applied.advance('1h');
-    await (await played({ workers: { mail: { ...alone, ...mail.onCancel(() => undefined) } } })).advance('1h');
-    await eventually(() => texts.length > 1);
-    expect(texts).toEqual(
-      ['onCancel', 'onFailure'].map((name) => expect.stringContaining(`cannot announce ${name} of warned`)),
-    );
+    await (await played({ workers: { mail: alone } })).advance('1h');
+    await eventually(() => texts.length > 0);
+    expect(texts).toEqual([expect.stringContaining('cannot announce onFailure of warned')]);
+  });
+
+  it('a cancel handler without its runner is refused', async () => {
+    const workers = { mail: mail.onCancel(() => undefined) };
+    await expect(played({ workers })).rejects.toThrow('has onCancel of warned, but not its runner');
   });
 
   it('console is one', async () => {

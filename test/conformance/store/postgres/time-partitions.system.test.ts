@@ -60,7 +60,10 @@ describe('the days of the histories', () => {
     const [live, late, gone] = jobs.map(({ id }) => id) as [string, string, string];
     await open.store.appendLogs(
       'group',
-      [live, late, gone].map((id) => ({ id, attempt: 1, at: noon, level: 'INFO', text: `of ${id}`, truncated: false })),
+      [live, late, gone].flatMap((id) => {
+        const line = { id, attempt: 1, at: noon, level: 'INFO', text: `of ${id}`, truncated: false } as const;
+        return [line, { ...line, emitted: 1 }];
+      }),
     );
     const { executing } = await open.load(0);
     await open.commit(
@@ -159,6 +162,8 @@ describe('the days of the histories', () => {
     expect(await open.stateOf(live)).toBe('EXECUTING');
     expect(await open.stateOf(late)).toBe('SUCCEEDED');
     expect((await open.store.status.listLogs(live, 0, 0, 10)).rows.map(({ text }) => text)).toEqual([`of ${live}`]);
+    expect((await open.store.status.listFeed(live, 1, 0, 9)).rows).toMatchObject([{ emitted: 1 }]);
+    expect((await open.store.status.listFeed(gone, 1, 0, 9)).rows).toEqual([]);
     expect((await open.store.status.listFeedback('clients', false, 1_000)).map(({ id }) => id)).toEqual([late]);
     expect(await open.one(job('t0'))).toMatchObject({ result: 'accepted', placement: 'blocked' });
     const [running] = (await open.load(0)).executing;

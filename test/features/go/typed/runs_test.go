@@ -154,3 +154,11 @@ func TestSubmitTx(t *testing.T) {
 	s.Advance(time.Hour)
 	equal(t, s.effects(), list("later"))
 }
+
+func TestHandlerWithoutItsRunner(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, 1)
+	trial := lts.Define[int]("shop", "unhandled")
+	trial.OnCancel(s.worker, func(context.Context, *lts.Job[int], *lts.EndedRun) error { return nil })
+	equal(t, strings.Contains(fmt.Sprint(s.worker.Run(t.Context())), "must also Handle it"), true)
+}

@@ -153,6 +153,11 @@ public class ApiCases {
     } catch (IllegalArgumentException error) {
       print("computed-key", error.getMessage().contains("constant key"));
     }
+    try {
+      worker().onCancel(JobType.of("api", "unhandled", String.class), (text, ended, job) -> {}).start();
+    } catch (IllegalStateException error) {
+      print("lone-handler", error.getMessage().contains("but not its runner"));
+    }
     limits.setGroup(JobLimit.keyStartsPerSecond(JobLimit.NONE), JobLimit.keyInOrder(true));
     submit(LOAD.job(new UUID(0, 7)).key("a"));
     submit(NOTE.job("after the retry").key("a"));

@@ -226,3 +226,20 @@ def test_an_async_application(lts, app, note, effects):
             assert await (await fan.afind("fan")).aresult() == ["part"]
 
     asyncio.run(main())
+
+
+@pytest.mark.parametrize("handler, problem", [
+    (lambda: None, "takes the EndedRun first"),
+    (lambda tenant: None, "takes the EndedRun first"),
+    (lambda ended, user: None, "has no argument user"),
+])
+def test_a_handler_takes_the_ended_run_and_arguments_of_its_job(app, handler, problem):
+    @app.job("trial")
+    def trial(tenant: str, days: int = 30) -> None:
+        pass
+
+    with pytest.raises(TypeError, match=problem):
+        trial.on_cancel(handler)
+    trial.on_cancel(lambda ended, days: None)
+    with pytest.raises(ValueError, match="has a function already"):
+        trial.on_cancel(lambda ended: None)
