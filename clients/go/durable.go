@@ -167,7 +167,6 @@ type durableScope struct {
 	run          *durableRun
 	step         string
 	isMarkedDone *atomic.Bool
-	hasEmitted   *atomic.Bool
 }
 
 // durableRun is one attempt of a durable handler.
@@ -243,7 +242,8 @@ func (r *durableRun) step(ctx context.Context, name string, options []Option, wo
 	}
 	err = r.Run(ctx, name, func() error {
 		began := time.Now()
-		item := tryStep(ctx, durableScope{r, name, &atomic.Bool{}, &atomic.Bool{}}, work, answer.Key, settings)
+		r.attempt.feed.startOver(name)
+		item := tryStep(ctx, durableScope{r, name, &atomic.Bool{}}, work, answer.Key, settings)
 		if err := r.attempt.feed.flush(context.WithoutCancel(ctx)); err != nil {
 			return r.failedCall(ctx, err)
 		}

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 
 	"light-task-scheduler/lts/ltspb"
 )
@@ -24,11 +23,12 @@ var errFeedClosed = &Error{Reason: "ATTEMPT_OVER", Message: "cannot emit: the at
 
 // Emit adds a value to the run's feed as JSON, which clients read with Client.Feed. All values are stored before the
 // result of their step or run. It waits only while 1 MiB is unsent. A value may have 64 KiB, and an attempt 16 MiB.
+// The error for a refused value has DoNotRetry.
 // A durable handler emits only inside steps, with the context of the step.
 func (a *Attempt) Emit(ctx context.Context, value any) error {
 	data, err := encodeWhole(value)
 	if err != nil {
-		return fmt.Errorf("lts: cannot emit the value: %w", err)
+		return DoNotRetry(fmt.Errorf("lts: cannot emit the value: %w", err))
 	}
 	var scope durableScope
 	if run := a.durable.Load(); run != nil {
@@ -36,7 +36,7 @@ func (a *Attempt) Emit(ctx context.Context, value any) error {
 			return run.refuse("a durable handler emits only inside a step, with its context, because other code runs again after each wait")
 		}
 	}
-	isFull, err := a.feed.add(&ltspb.EmittedValue{Json: strings.ToValidUTF8(string(data), "\uFFFD"), Step: scope.step}, scope.hasEmitted)
+	isFull, err := a.feed.add(&ltspb.EmittedValue{Json: strings.ToValidUTF8(string(data), "\uFFFD"), Step: scope.step})
 	if isFull {
 		return a.feed.flush(ctx)
 	}
@@ -51,6 +51,8 @@ type feedWriter struct {
 	mutex                                sync.Mutex
 	unsent                               []*ltspb.EmittedValue
 	storedCount, unsentWeight, usedBytes int
+	// shownSteps has the steps whose last try in this attempt has emitted.
+	shownSteps map[string]bool
 	// answered is closed at the end of the call in flight.
 	answered chan struct{}
 	// err is the reason why no further value is taken.
@@ -59,10 +61,10 @@ type feedWriter struct {
 
 func weightOf(value *ltspb.EmittedValue) int { return len(value.Json) + len(value.Step) + 100 }
 
-// add reports whether so much is unsent that the caller must flush. hasEmitted is that of the step's try, or nil.
-func (w *feedWriter) add(value *ltspb.EmittedValue, hasEmitted *atomic.Bool) (bool, error) {
+// add reports whether so much is unsent that the caller must flush.
+func (w *feedWriter) add(value *ltspb.EmittedValue) (bool, error) {
 	if len(value.Json) > maxEmittedBytes {
-		return false, fmt.Errorf("lts: cannot emit a value of %d bytes: the limit is 64 KiB of JSON; emit it in pieces", len(value.Json))
+		return false, DoNotRetry(fmt.Errorf("lts: cannot emit a value of %d bytes: the limit is 64 KiB of JSON; emit it in pieces", len(value.Json)))
 	}
 	w.mutex.Lock()
 	defer w.mutex.Unlock()
@@ -71,17 +73,37 @@ func (w *feedWriter) add(value *ltspb.EmittedValue, hasEmitted *atomic.Bool) (bo
 	}
 	usedBytes := w.usedBytes + len(value.Json) + len(value.Step)
 	if usedBytes > maxFeedBytes {
-		return false, errors.New("lts: cannot emit more than 16 MiB in one attempt; store large output elsewhere, and emit its address")
+		return false, DoNotRetry(errors.New("lts: cannot emit more than 16 MiB in one attempt; store large output elsewhere, and emit its address"))
 	}
 	if w.usedBytes = usedBytes; w.send == nil {
 		return false, nil
 	}
-	value.Begins = hasEmitted != nil && !hasEmitted.Swap(true)
-	w.unsent, w.unsentWeight = append(w.unsent, value), w.unsentWeight+weightOf(value)
+	if w.shownSteps == nil {
+		w.shownSteps = map[string]bool{}
+	}
+	value.Begins = !w.shownSteps[value.Step]
+	w.shownSteps[value.Step] = true
+	w.queue(value)
+	return w.unsentWeight > maxUnsentWeight, nil
+}
+
+// startOver withdraws the values of an earlier try of a step in this attempt. The JobTracker does so between attempts.
+func (w *feedWriter) startOver(step string) {
+	w.mutex.Lock()
+	defer w.mutex.Unlock()
+	if w.shownSteps[step] && w.err == nil {
+		delete(w.shownSteps, step)
+		w.queue(&ltspb.EmittedValue{Step: step, Begins: true})
+	}
+}
+
+// queue adds a value to the unsent ones. Its caller holds the mutex.
+func (w *feedWriter) queue(value *ltspb.EmittedValue) {
+	w.unsent = append(w.unsent, value)
+	w.unsentWeight += weightOf(value)
 	if len(w.unsent) == 1 {
 		w.beginCall()
 	}
-	return w.unsentWeight > maxUnsentWeight, nil
 }
 
 // beginCall sends the oldest unsent values. Its caller holds the mutex.

@@ -19,7 +19,7 @@ type FeedKind string
 const (
 	// FeedValue is a value that the handler has emitted.
 	FeedValue FeedKind = "value"
-	// FeedBegin precedes the first value of an attempt, or of a try of a step. Discard the earlier values with its Step.
+	// FeedBegin says that an attempt, or a try of a step, starts or starts over. Discard the earlier values with its Step.
 	FeedBegin FeedKind = "begin"
 	// FeedEnd is the last item.
 	FeedEnd FeedKind = "end"
@@ -36,6 +36,8 @@ type FeedItem struct {
 	Value json.RawMessage `json:"value,omitzero"`
 	// State is the final state of the run, in the last item.
 	State State `json:"state,omitzero"`
+	// Message is the first line of the error of a failed or lost run, in the last item.
+	Message string `json:"message,omitzero"`
 }
 
 // Decode reads the JSON of the value into a pointer.
@@ -88,6 +90,7 @@ func feedItemOf(item *ltspb.FeedItem) FeedItem {
 		converted.Kind, converted.Value = FeedValue, json.RawMessage(item.Json)
 	case ltspb.FeedItemKind_FEED_ITEM_KIND_END:
 		converted.Kind, converted.State = FeedEnd, stateOf(item.State)
+		converted.Message = item.Message
 	}
 	return converted
 }

@@ -47,6 +47,7 @@ export function wireTracker(ports: TrackerPorts, life: TrackerLife): TrackerDeps
     scheduleStopped: (partition, nodeGroup, taskId) => schedules.scheduler.stopped(partition, nodeGroup, taskId),
     scheduledRuns: () => schedules.guarded,
     startFollowers: (run, end) => schedules.followers.before(run, end),
+    withdrawValues: (execution, end) => single.feedIntake.withdraw(execution, end),
     checkSchedules: (partition) => schedules.scheduleCheck.check(partition),
     keepLastRuns: (isMine) => schedules.lastRuns.sweep(isMine),
     rewriteKey: (nodeGroup, key) => operations.limits.setKey(nodeGroup, key, {}),

@@ -127,7 +127,9 @@ export async function runOnce(runners: Runners, job: JobInput, options: RunOnceO
 
 function recordingSink(emitted: unknown[]): FeedSink {
   return {
-    add: ({ json }) => void emitted.push(JSON.parse(json)),
+    add: ({ json }) => {
+      if (json !== '') emitted.push(JSON.parse(json));
+    },
     flush: () => Promise.resolve(),
     close: () => undefined,
   };

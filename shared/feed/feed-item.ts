@@ -12,7 +12,7 @@ export interface FeedValueItem<Value = unknown> {
   value: Value;
 }
 
-/** The mark before the first value of an attempt, or of a try of a step. Discard the earlier values with this `step`. */
+/** The mark that an attempt, or a try of a step, starts or starts over. Discard the earlier values with this `step`. */
 export interface FeedBeginItem extends Omit<FeedValueItem, 'kind' | 'value'> {
   kind: 'begin';
 }
@@ -23,14 +23,17 @@ export interface FeedEndItem {
   cursor: string;
   /** Final state of the run, such as SUCCEEDED. */
   state: string;
+  /** First line of the error of a run that is FAILED or LOST. Otherwise empty. */
+  message: string;
 }
 
 /** An item of a run's feed. */
 export type FeedItem<Value = unknown> = FeedValueItem<Value> | FeedBeginItem | FeedEndItem;
 
 /** Converts an item of the contract. */
-export function feedItemOf({ kind, cursor, attempt, step, json, state }: FeedItem__Output): FeedItem {
-  if (kind === 'FEED_ITEM_KIND_END') return { kind: 'end', cursor, state: state.slice('INSTANCE_STATE_'.length) };
+export function feedItemOf({ kind, cursor, attempt, step, json, state, message }: FeedItem__Output): FeedItem {
+  if (kind === 'FEED_ITEM_KIND_END')
+    return { kind: 'end', cursor, state: state.slice('INSTANCE_STATE_'.length), message };
   if (kind === 'FEED_ITEM_KIND_BEGIN') return { kind: 'begin', cursor, attempt, step };
   return { kind: 'value', cursor, attempt, step, value: JSON.parse(json) };
 }

@@ -2,6 +2,7 @@ import { LtsError } from '../errors/lts-error.ts';
 
 /** A value of a feed, as a worker sends it. */
 export interface FeedValue {
+  /** Empty for only a mark. */
   json: string;
   /** Name of the durable step, or empty. */
   step: string;

@@ -6,12 +6,14 @@ import { LtsError, messageOf } from '../errors/lts-error.ts';
  *
  * @param onConverted called for each Date and Buffer
  * @param onBigInt called for each BigInt, which then becomes a text. Without it, a BigInt is refused
+ * @param fromError returns the value for an Error. Without it, an Error is refused
  */
 export function plainJson(
   root: unknown,
   field: string,
   onConverted?: (kind: string) => void,
   onBigInt?: () => void,
+  fromError?: (error: Error) => unknown,
 ): string {
   function refuseLossy(this: Record<string, unknown>, name: string, value: unknown): unknown {
     if (onConverted && (this[name] instanceof Date || this[name] instanceof Uint8Array))
@@ -21,6 +23,7 @@ export function plainJson(
       return String(value);
     }
     const kind = lossyKindOf(this[name], value);
+    if (fromError && (kind === 'an Error' || value instanceof Error)) return fromError(value as Error);
     if (kind === undefined) return value;
     throw new LtsError('INVALID_ARGUMENT', `${field} has ${kind}${name && ` in ${name}`}; give plain JSON values`);
   }

@@ -29,7 +29,7 @@ const (
 	FeedItemKind_FEED_ITEM_KIND_UNSPECIFIED FeedItemKind = 0
 	// A value that the runner has emitted.
 	FeedItemKind_FEED_ITEM_KIND_VALUE FeedItemKind = 1
-	// The mark before the first value of an attempt, or of a try of a step. Discard the earlier values with this `step`.
+	// The mark that an attempt, or a try of a step, starts or starts over. Discard the earlier values with this `step`.
 	FeedItemKind_FEED_ITEM_KIND_BEGIN FeedItemKind = 2
 	// The run has ended. It is the last item.
 	FeedItemKind_FEED_ITEM_KIND_END FeedItemKind = 3
@@ -209,7 +209,7 @@ func (x *EmitBatch) GetValues() []*EmittedValue {
 // A value that a runner has emitted.
 type EmittedValue struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The value as JSON, of at most 64 KiB. Required.
+	// The value as JSON, of at most 64 KiB. Empty with `begins` for only a mark, when a later try of a step has no value.
 	Json string `protobuf:"bytes,1,opt,name=json,proto3" json:"json,omitempty"`
 	// Name of the durable step that has emitted it. Empty outside of steps.
 	Step string `protobuf:"bytes,2,opt,name=step,proto3" json:"step,omitempty"`
@@ -522,7 +522,9 @@ type FeedItem struct {
 	// VALUE: the value as JSON.
 	Json string `protobuf:"bytes,5,opt,name=json,proto3" json:"json,omitempty"`
 	// END: the final state of the run.
-	State         InstanceState `protobuf:"varint,6,opt,name=state,proto3,enum=ltspb.InstanceState" json:"state,omitempty"`
+	State InstanceState `protobuf:"varint,6,opt,name=state,proto3,enum=ltspb.InstanceState" json:"state,omitempty"`
+	// END: the first line of the error of a run that is FAILED or LOST, with at most 1,000 characters.
+	Message       string `protobuf:"bytes,7,opt,name=message,proto3" json:"message,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -599,6 +601,13 @@ func (x *FeedItem) GetState() InstanceState {
 	return InstanceState_INSTANCE_STATE_UNSPECIFIED
 }
 
+func (x *FeedItem) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
 var File_ltspb_feed_proto protoreflect.FileDescriptor
 
 const file_ltspb_feed_proto_rawDesc = "" +
@@ -635,14 +644,15 @@ const file_ltspb_feed_proto_rawDesc = "" +
 	"\x05items\x18\x01 \x03(\v2\x0f.ltspb.FeedItemR\x05items\x12\x14\n" +
 	"\x05ended\x18\x02 \x01(\bR\x05ended\x12\x1d\n" +
 	"\n" +
-	"node_group\x18\x03 \x01(\tR\tnodeGroup\"\xb9\x01\n" +
+	"node_group\x18\x03 \x01(\tR\tnodeGroup\"\xd3\x01\n" +
 	"\bFeedItem\x12'\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x13.ltspb.FeedItemKindR\x04kind\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x18\n" +
 	"\aattempt\x18\x03 \x01(\x05R\aattempt\x12\x12\n" +
 	"\x04step\x18\x04 \x01(\tR\x04step\x12\x12\n" +
 	"\x04json\x18\x05 \x01(\tR\x04json\x12*\n" +
-	"\x05state\x18\x06 \x01(\x0e2\x14.ltspb.InstanceStateR\x05state*z\n" +
+	"\x05state\x18\x06 \x01(\x0e2\x14.ltspb.InstanceStateR\x05state\x12\x18\n" +
+	"\amessage\x18\a \x01(\tR\amessage*z\n" +
 	"\fFeedItemKind\x12\x1e\n" +
 	"\x1aFEED_ITEM_KIND_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14FEED_ITEM_KIND_VALUE\x10\x01\x12\x18\n" +

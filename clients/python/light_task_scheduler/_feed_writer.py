@@ -5,7 +5,7 @@ from collections import deque
 from itertools import islice
 
 from ._client import Client
-from ._errors import LtsError
+from ._errors import DoNotRetry, LtsError
 from ._http import CALL_TIMEOUT
 from ._link import Link
 from ._values import Json
@@ -29,13 +29,15 @@ class FeedWriter:
         # Values with their weights.
         self._unsent: deque[tuple[Json, int]] = deque()
         self._unsent_weight = self._used_bytes = self._stored_count = 0
+        # The steps whose last try in this attempt has emitted.
+        self._shown_steps: set[str] = set()
         # The reason why no further value is taken.
         self._error: Exception | None = None
 
-    def add(self, json: bytes, step: str, begins: bool) -> bool:
+    def add(self, json: bytes, step: str) -> bool:
         """Returns whether so much is unsent that the caller must flush."""
         if len(json) > _MAX_VALUE_BYTES:
-            raise ValueError(
+            raise DoNotRetry(
                 f"cannot emit a value of {len(json):,} bytes: the limit is 64 KiB of JSON; emit it in pieces"
             )
         size = len(json) + len(step.encode())
@@ -43,15 +45,20 @@ class FeedWriter:
             if self._error:
                 raise self._error
             if self._used_bytes + size > _MAX_ATTEMPT_BYTES:
-                raise ValueError(
+                raise DoNotRetry(
                     "cannot emit more than 16 MiB in one attempt; store large output elsewhere, and emit its address"
                 )
-            if not self._unsent:
-                threading.Thread(target=self._send_all, name="lts-feed", daemon=True).start()
-            self._unsent.append(({"json": json.decode(), "step": step, "begins": begins}, size + _OVERHEAD))
+            self._queue({"json": json.decode(), "step": step, "begins": step not in self._shown_steps}, size)
+            self._shown_steps.add(step)
             self._used_bytes += size
-            self._unsent_weight += size + _OVERHEAD
             return self._unsent_weight > _MAX_UNSENT_WEIGHT
+
+    def start_over(self, step: str) -> None:
+        """Withdraws the values of an earlier try of a step in this attempt. The JobTracker does so between attempts."""
+        with self._changed:
+            if step in self._shown_steps and not self._error:
+                self._shown_steps.remove(step)
+                self._queue({"step": step, "begins": True}, len(step))
 
     def flush(self) -> None:
         """Waits until all values so far are stored. Raises the error by which some are lost."""
@@ -68,6 +75,12 @@ class FeedWriter:
             self.flush()
         finally:
             self._fail(LtsError("ATTEMPT_OVER", "cannot emit: the attempt has ended; wait for the work that emits"))
+
+    def _queue(self, value: Json, size: int) -> None:
+        if not self._unsent:
+            threading.Thread(target=self._send_all, name="lts-feed", daemon=True).start()
+        self._unsent.append((value, size + _OVERHEAD))
+        self._unsent_weight += size + _OVERHEAD
 
     def _fail(self, error: Exception) -> None:
         with self._changed:

@@ -71,6 +71,8 @@ class Link:
         self.ending: Json | None = None
         #: Waits until the emitted values are stored.
         self.flush_feed: Callable[[], None] = lambda: None
+        #: Withdraws the values that an earlier try of a step has emitted.
+        self.start_feed_over: Callable[[str], None] = lambda step: None
         self._stop = threading.Event()
 
     def send(self, kind: str, value: object) -> None:

@@ -12,7 +12,6 @@ class StepTry:
         #: Whether its work has learned of a stop, so that it may be incomplete.
         self.saw_stop = False
         self.is_marked_done = False
-        self.has_emitted = False
         #: The calls that its work has given to executors. A cancel does not stop them.
         self.thread_calls: list[Future[Any] | asyncio.Future[Any]] = []
 

@@ -130,6 +130,7 @@ class Task:
         self._writer = CheckpointWriter(client, self._link, group, task)
         self._feed = FeedWriter(client, self._link, group, task)
         self._link.flush_feed = self._feed.flush
+        self._link.start_feed_over = self._feed.start_over
         self._parts = Parts(client, self._link, task)
         self._client = client
         # Only a durable job has steps.
@@ -193,7 +194,7 @@ class Task:
     def emit(self, value: object) -> None:
         """Adds a value to the run's feed as JSON. All values are stored before the result of their step or run.
 
-        It waits only while 1 MiB is unsent. Raises ValueError above 64 KiB, or 16 MiB in an attempt.
+        It waits only while 1 MiB is unsent. Raises DoNotRetry for no JSON, above 64 KiB, or 16 MiB in an attempt.
         A durable job emits only inside steps.
         """
         if self._add_to_feed(value):
@@ -201,17 +202,18 @@ class Task:
 
     def _add_to_feed(self, value: object) -> bool:
         """Returns whether the caller must flush."""
-        text = encode(write_typed(value, "the emitted value"))
+        try:
+            text = encode(write_typed(value, "the emitted value"))
+        except (TypeError, ValueError) as error:
+            raise DoNotRetry(f"cannot emit: {error}") from error
         if not self._steps:
-            return self._feed.add(text, "", False)
+            return self._feed.add(text, "")
         name, step = self._steps.journal.enclosing_step, current_try.get()
         if not (name and step):
             self._steps.journal.refuse(
                 "a durable job emits only inside a step, because other code runs again after each wait"
             )
-        is_full = self._feed.add(text, name, not step.has_emitted)
-        step.has_emitted = True
-        return is_full
+        return self._feed.add(text, name)
 
     def log(self, text: object, level: str = "INFO") -> None:
         """Adds a line to the log of the run. `level` is DEBUG, INFO, WARN or ERROR."""

@@ -1,3 +1,4 @@
+import type { AttemptEnd } from '../store/transitions.ts';
 import type { Reply } from './admit/answers.ts';
 import type { CheckedSubmission } from './admit/submission.ts';
 import type { RunName } from './complete/cancelled-runs.ts';
@@ -15,6 +16,8 @@ export interface CoreCallbacks {
   scheduledRuns: () => Pick<CommitListener['runs'], 'waiting' | 'active'> & { ended(id: string): void };
   /** Starts the downstream schedules of a run, and then calls `end` with the time of its end. */
   startFollowers: (run: Execution, end: (at: number) => Promise<void>) => Promise<void>;
+  /** Tells the readers of a feed which steps start over after this attempt. Undefined if it has not emitted. Never rejects. */
+  withdrawValues: (execution: Execution, end: AttemptEnd) => Promise<void> | undefined;
   checkSchedules: PartitionCheck;
   /** Records the last runs of schedules, before the retention deletes them. */
   keepLastRuns: (isMine: () => boolean) => Promise<void>;

@@ -287,6 +287,7 @@ function wireRunPath(deps: Foundation & Peers, wiring: Wiring): RunPath {
     ...path,
     turnSlots,
     startFollowers,
+    withdrawValues: wiring.withdrawValues,
     passMessages: (run) => passMessages({ ...deps, follow }, run),
   });
   const lost: LostAttempts = new LostAttempts(groups, settlement, directory, leases, clock, log);

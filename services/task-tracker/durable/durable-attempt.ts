@@ -17,6 +17,7 @@ import {
   jsonOfEntry,
   sleepMessage,
 } from '../../../shared/workflow/journal.ts';
+import { mayBeIgnored } from '../feed/run-feed.ts';
 import { TryFeed } from '../feed/try-feed.ts';
 import { UnreadFailures } from '../parts/unread-failures.ts';
 import type { JobContext } from '../run/job-context.ts';
@@ -130,7 +131,7 @@ export class DurableAttempt {
       'a durable run emits only inside a step, because other code runs again after each wait',
     );
     this.fail(error);
-    throw error;
+    return mayBeIgnored(Promise.reject(error));
   }
 
   /** Whether an earlier attempt has run the present code. */
@@ -427,7 +428,7 @@ export class DurableAttempt {
     const [earlier, beganAt] = [this.#journal.find(name), this.#context.now()];
     const tries = earlier?.tries ?? 0;
     [call.batches, call.isMarkedDone] = [undefined, false];
-    const feed = (call.feed = new TryFeed(this.#context, name));
+    const feed = (call.feed = new TryFeed(this.#context, name, call.feed));
     const clock = this.#clock;
     let entry = await tryStep(this.#context, { ...order, name, work, isMarkedDone, tries, key, clock, feed });
     entry = withMarks(entry, call, tries);

@@ -60,7 +60,7 @@ export async function tryStep(context: JobContext, step: StepTry): Promise<Journ
   const mayBeCutShort = end.timeout !== undefined || (context.signal.aborted && (hasReadSignal || context.canSeeAbort));
   const flushed = step.feed.end();
   if (flushed) await flushed;
-  const ownEnding = 'error' in end ? end.error : endingOf(end.value);
+  const ownEnding = 'error' in end ? end.error : (endingOf(end.value) ?? step.feed.unseenRefusal);
   if ('value' in end && ownEnding === undefined && (!mayBeCutShort || step.isMarkedDone()))
     return { name, ...storedResult(end.value instanceof Outcome ? end.value.message : end.value) };
   const ending = end.timeout ?? ownEnding;

@@ -339,13 +339,7 @@ export class JobContext implements RunnerContext {
   }
 
   get emit(): RunnerContext['emit'] {
-    return (value) => {
-      try {
-        return this.feed.emit(value);
-      } catch (error) {
-        return this.#rethrow(error);
-      }
-    };
+    return (value) => this.feed.emit(value);
   }
 
   get progress(): (fraction: number, text?: string) => void {

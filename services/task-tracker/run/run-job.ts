@@ -183,13 +183,15 @@ function onThrown(run: Run, error: unknown, deps: RunJobDeps): void {
   report(run, deps);
 }
 
-/** Reports the end, after the values of the feed. A success whose values are lost becomes an exception. */
+/** Reports the end, after the values of the feed. A success whose values are lost or refused becomes an error. */
 function report(run: Run, deps: RunJobDeps): void {
   if (run.feed === undefined) return reportAfterSaves(run, deps);
   const { sink } = run.feed;
   const onLost = (error: unknown): void => {
     if (run.outcome === 'ATTEMPT_OUTCOME_SUCCESS' || run.outcome === 'ATTEMPT_OUTCOME_SLEEPS') settleThrown(run, error);
   };
+  const refusal = run.feed.unseenRefusal();
+  if (refusal !== undefined) onLost(refusal);
   void sink
     .flush()
     .catch(onLost)

@@ -142,8 +142,8 @@ export interface RunnerContext {
   progress(this: void, fraction: number, text?: string): void;
   /**
    * Adds a JSON value to the run's feed, which clients read with `followFeed`. All values are stored before the result.
-   * Await it, so that a fast runner waits for the store. Throws above 64 KiB, or 16 MiB in an attempt. A durable runner
-   * emits only inside steps.
+   * Await it, so that a fast runner waits for the store. Rejects with DoNotRetry above 64 KiB, or 16 MiB in an attempt.
+   * A durable runner emits only inside steps.
    */
   emit(this: void, value: unknown): Promise<void>;
   /** Returns the time like `Date.now()`, but follows the time of a test scheduler. */

@@ -9,7 +9,7 @@ import { storesFor } from '../../kit/sized.ts';
 /** `does` says how the run goes on after it has made its machine. */
 interface Order {
   name: string;
-  does: 'sleep' | 'hold' | 'fail' | 'end' | 'part' | 'large' | 'linger';
+  does: 'sleep' | 'hold' | 'fail' | 'end' | 'part' | 'large' | 'linger' | 'rent';
   /** The order of a part that it runs first, and the group of that part. */
   child?: Order & { group?: string };
 }
@@ -85,6 +85,8 @@ class Cloud {
             () => undefined,
           );
           await sleep('boot', 0);
+          if (does === 'rent')
+            await step('disk', ({ signal }) => aborted({ signal }).then(() => (context.markDone(), 'disk-1')));
           if (child) await context.runPart(partOf(child));
           if (does === 'linger') await host.spend(5_000).then(() => context.signal.throwIfAborted());
           if (does === 'large')
@@ -135,6 +137,14 @@ describe.each(storesFor('postgres'))('announced handlers on %s', (store) => {
     expect(cloud.ends).toMatchObject([{ instance_id: first, task_id: 'tenant', type: 'vm', state: 'CANCELLED' }]);
     expect(cloud.ends[0]?.steps).toEqual({ create: { id: 'vm-a', createdAt } });
     expect(await get(next)).toMatchObject({ state: 'INSTANCE_STATE_SUCCEEDED', attempt: 1, job: { priority: 7 } });
+  });
+
+  it('a step that ends after the cancel is among the steps if it is marked done', async () => {
+    const cloud = new Cloud(stage);
+    await cloud.start();
+    await cloud.cancel(await cloud.submit('a', 'rent'));
+    await stage.advance(1_000);
+    expect(cloud.ends).toMatchObject([{ state: 'CANCELLED', steps: { disk: 'disk-1' } }]);
   });
 
   it('a replaced run is cleaned up before its replacement, also in a full backlog, unless it had not begun', async () => {

@@ -7,7 +7,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { Scheduler } from '../../../services/embedded/index.ts';
 import { runOnce } from '../../../services/embedded/testing.ts';
 import type { FeedItem } from '../../../services/job-client/index.ts';
-import { durable, type Runner } from '../../../services/task-tracker/index.ts';
+import { durable, RetryLater, type Runner, type StepContext } from '../../../services/task-tracker/index.ts';
 import { played } from '../../kit/played.ts';
 import { feedOf, textOf } from '../../harness/read-feed.ts';
 
@@ -58,10 +58,10 @@ it('a mark precedes each attempt and each try of a step, and a replay emits noth
   const live = feedOf(lts.client, first);
   await lts.advance('2h');
   expect(await live).toEqual([
-    ...['begin 1 plan', 'plan: "plan"', 'begin 2 llm', 'llm: "try 1"'],
+    ...['begin 1 plan', 'plan: "plan"', 'begin 2 llm', 'llm: "try 1"', 'begin 2 llm'],
     ...['begin 3 llm', 'llm: "try 2"', 'llm: "rest"', 'end SUCCEEDED'],
   ]);
-  expect(await feedOf(lts.client, second)).toEqual(['begin 1', '1', 'begin 2', '2', 'end FAILED']);
+  expect(await feedOf(lts.client, second)).toEqual(['begin 1', '1', 'begin 1', 'begin 2', '2', 'end FAILED']);
 });
 
 it('emit refuses what is too large or no JSON, and stores all up to the limit', async () => {
@@ -82,6 +82,56 @@ it('emit refuses what is too large or no JSON, and stores all up to the limit', 
       expect.stringMatching(form),
     ),
   );
+});
+
+it('a try that emits nothing leaves no values of the one before, also within one attempt', async () => {
+  const tried = new Set<string>();
+  const answered = Promise.withResolvers<void>();
+  const half = async ({ key, emit }: Pick<StepContext, 'key' | 'emit'>, error = new Error('overloaded')) => {
+    if (tried.has(key)) return;
+    tried.add(key);
+    await emit('half');
+    throw error;
+  };
+  const workers: Record<string, Runner> = {
+    later: durable(({ step }) => step('llm', half)),
+    beside: durable(({ step }) =>
+      Promise.all([step('llm', (own) => half(own, new RetryLater(0))).then(answered.resolve), step('other', () => answered.promise)]),
+    ),
+    plain: ({ emit }) => half({ key: '', emit }),
+  };
+  const lts = await played({ workers: { ai: workers } });
+  const jobs = Object.keys(workers).map((type) => ({ ...job, task_id: type, type, max_retry_times: 1 }));
+  const feeds = (await lts.client.submitMany(jobs)).map(({ instance_id }) => feedOf(lts.client, { instance_id }));
+  await lts.advance('1m');
+  const ofStep = ['begin 1 llm', 'llm: "half"', 'begin 1 llm', 'end SUCCEEDED'];
+  expect(await Promise.all(feeds)).toEqual([ofStep, ofStep, ['begin 1', '"half"', 'begin 1', 'end SUCCEEDED']]);
+});
+
+it('a refused value fails its step or run at once, also if nothing awaits it, and an Error keeps its text', async () => {
+  const paid: string[] = [];
+  const large = 'x'.repeat(70_000);
+  const inCallback = (type: string, emit: StepContext['emit']): Promise<void> => {
+    paid.push(type);
+    return new Promise((resolve) => queueMicrotask(() => (void emit(large), resolve())));
+  };
+  const workers: Record<string, Runner> = {
+    awaited: durable(({ step }) => step('tool', ({ emit }) => (paid.push('awaited'), emit(large)))),
+    step: durable(({ step }) => step('tool', ({ emit }) => inCallback('step', emit))),
+    plain: ({ emit }) => inCallback('plain', emit),
+    error: ({ emit }) => emit({ type: 'error', error: new RangeError('529 overloaded') }),
+  };
+  const lts = await played({ workers: { ai: workers } });
+  const jobs = Object.keys(workers).map((type) => ({ ...job, task_id: type, type, max_retry_times: 1 }));
+  const runs = await lts.client.submitMany(jobs);
+  await lts.advance('5m');
+  const feeds = await Promise.all(
+    runs.map(({ instance_id }) => Array.fromAsync(lts.client.followFeed({ instance_id }))),
+  );
+  const failed = [{ state: 'FAILED', message: expect.stringMatching(/^.*the limit is 64 KiB.*$/) }];
+  const value = { type: 'error', error: { name: 'RangeError', message: '529 overloaded' } };
+  expect(feeds).toMatchObject([failed, failed, failed, [{}, { value }, { state: 'SUCCEEDED', message: '' }]]);
+  expect(paid.toSorted()).toEqual(['awaited', 'plain', 'step']);
 });
 
 it('a durable runner that emits outside of a step fails, and runOnce records values', async () => {

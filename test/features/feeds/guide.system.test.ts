@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { newId } from '../../../shared/ids.ts';
 import { packageRoot } from '../../../shared/package-root.ts';
 import { openPage, startBrowser } from '../../harness/console/browser.ts';
 import { eventually } from '../../kit/eventually.ts';
@@ -47,4 +48,8 @@ it('the page of the guide keeps its answer through a reload, and withdraws that 
   await shows(19, 'You ask: What is six times seven? The answer is 42. ');
   await page.getByText('SUCCEEDED').waitFor();
   expect(complaints).toEqual([]);
+  for (const run of [newId(), 'x']) {
+    await page.goto(`${url}/?run=${run}`);
+    await page.getByText('There is no such run.').waitFor();
+  }
 });

@@ -44,7 +44,7 @@ it.each(['gateway', 'console'])('the %s serves a feed as events, live and after 
     if ((text += chunk).includes('half')) gateOf(id).resolve();
   const events = text.split('\n\n').filter((event) => event.startsWith('id: '));
   const items = await Array.fromAsync(suite.client.followFeed({ instance_id: id }));
-  expect(items.map(({ kind }) => kind).join()).toBe('begin,value,begin,value,value,end');
+  expect(items.map(({ kind }) => kind).join()).toBe('begin,value,begin,begin,value,value,end');
   expect(events).toEqual(items.map((item) => `id: ${item.cursor}\ndata: ${JSON.stringify(item)}`));
   expect(events[1]).toBe('id: 1.2\ndata: {"kind":"value","cursor":"1.2","attempt":1,"step":"llm","value":"<b>half"}');
   const resumed = await get({ 'last-event-id': items[3]?.cursor }, id, '?after=1.1');
@@ -79,6 +79,7 @@ it('lts job feed prints a feed until its end, and the console shows it live in b
     ...[
       '--- begin: attempt 1, step llm',
       '[llm] "<b>half"',
+      '--- begin: attempt 1, step llm',
       expect.stringMatching(/^--- begin: attempt \d, step llm$/),
     ],
     ...['[llm] "whole\\n"', '[llm] {"n":1}', '--- end: SUCCEEDED'],

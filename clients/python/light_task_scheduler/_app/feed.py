@@ -19,7 +19,7 @@ _MAX_WAIT_SECONDS = 10.0
 class FeedItem:
     """An item of a run's feed."""
 
-    #: "begin" precedes the first value of an attempt or of a try: discard the earlier values with this `step`.
+    #: "begin" says that an attempt or a try starts, or starts over: discard the earlier values with this `step`.
     kind: Literal["value", "begin", "end"]
     #: Place of the item, for `after`.
     cursor: str
@@ -30,6 +30,8 @@ class FeedItem:
     value: Any = None
     #: The final state of the run, in the item "end".
     state: RunState | None = None
+    #: The first line of the error of a failed or lost run, in the item "end".
+    message: str = ""
 
 
 class FeedReader:
@@ -65,4 +67,5 @@ def _item_of(item: Json) -> FeedItem:
         step=item.get("step", ""),
         value=json.loads(item.get("json", "null")),
         state=item.get("state", "").removeprefix("INSTANCE_STATE_") or None,
+        message=item.get("message", ""),
     )

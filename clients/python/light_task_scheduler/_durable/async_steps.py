@@ -83,6 +83,7 @@ async def _try_and_record(
     steps: Steps, name: str, work: Callable[[str], object], key: str, policy: StepPolicy, returns: Any
 ) -> Json:
     began_at, step = time.monotonic(), StepTry()
+    steps.link.start_feed_over(name)
     if loop := steps.link.loop:
         track_step_calls(loop)
     # A task of its own tells a cancel of the caller from an error of the work, whatever the work makes of that cancel.

@@ -111,6 +111,7 @@ class Steps:
 
     def _try(self, name: str, work: Callable[[str], object], key: str, policy: StepPolicy, returns: Any) -> Json:
         step = StepTry()
+        self.link.start_feed_over(name)
         try:
             with current_step.set((self.journal, name)), current_try.set(step):
                 value = work(key)

@@ -33,8 +33,9 @@ export const showFeed: ClientHandler<ValuesOf<typeof feedOptions>> = async ({ ar
   }
 };
 
-function lineOf({ kind, attempt, step, json, state }: FeedItem__Output): string {
-  if (kind === 'FEED_ITEM_KIND_END') return `--- end: ${shortName(state, 'INSTANCE_STATE')}`;
+function lineOf({ kind, attempt, step, json, state, message }: FeedItem__Output): string {
+  if (kind === 'FEED_ITEM_KIND_END')
+    return `--- end: ${shortName(state, 'INSTANCE_STATE')}${message && `: ${message}`}`;
   if (kind === 'FEED_ITEM_KIND_BEGIN') return `--- begin: attempt ${attempt}${step && `, step ${step}`}`;
   return `${step && `[${step}] `}${json.replaceAll(/[\r\n]/g, ' ')}`;
 }

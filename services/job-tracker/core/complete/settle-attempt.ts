@@ -44,6 +44,8 @@ interface SettlementDeps extends LeftOutDeps {
   turnSlots: Pick<TurnSlots, 'ending'>;
   /** Starts the downstream schedules of a run, and then calls `end` with the time of its end. */
   startFollowers: (run: Execution, end: (at: number) => Promise<void>) => Promise<void>;
+  /** See `CoreCallbacks`. */
+  withdrawValues: (execution: Execution, end: AttemptEnd) => Promise<void> | undefined;
   runParts: Pick<RunParts, 'hasUnfinished' | 'cancelBeforeEnd'>;
   groups: Pick<OwnedGroups, 'executions' | 'runningParts' | 'isInDoubt'>;
   clock: Pick<Clock, 'now' | 'after'>;
@@ -77,7 +79,7 @@ export class AttemptSettlement {
       execution.passingMessages = settling.then(() => void (execution.passingMessages = undefined));
   }
 
-  /** The effects in their order: check parts, pass messages, stop parts, start followers, commit. A plain job awaits only the commit. */
+  /** The effects in their order: check parts, pass messages, stop parts or withdraw values, start followers, commit. A plain job awaits only the commit. */
   async #settle(ending: Ending): Promise<void> {
     const { execution, end } = ending;
     const { runParts, startFollowers, clock } = this.#deps;
@@ -100,6 +102,13 @@ export class AttemptSettlement {
       if (cancelled) {
         await this.#untilPartsStopped(ending, cancelled);
         decision = this.#decide(ending, clock.now());
+      }
+      const withdrawn = !('state' in decision.next) && this.#deps.withdrawValues(execution, ending.end);
+      if (withdrawn) {
+        await withdrawn;
+        decision = this.#decide(ending, clock.now());
+        // A cancel has come meanwhile, so the parts must stop first.
+        if ('state' in decision.next) continue;
       }
       // Followers start before the end is stored, so that none is lost.
       if (outcome === 'SUCCESS' && execution.policy.followers !== undefined)

@@ -12,13 +12,17 @@ export interface Batch {
   values: readonly FeedValue[];
 }
 
-/** The last item that a reader has. Value n of an attempt has the position 2n, and the mark before it 2n - 1. */
+/**
+ * The last item that a reader has. Value n of an attempt has the position 2n, and the mark before it 2n - 1. A
+ * mark without a value has a number of its own.
+ */
 export interface Cursor {
   attempt: number;
   position: number;
 }
 
 export const endCursor = 'end';
+export const rowsPerRead = 1_000;
 
 /** Parses a cursor. Returns undefined for that of the end. Throws INVALID_ARGUMENT. */
 export function cursorOf(text: string): Cursor | undefined {
@@ -61,10 +65,11 @@ export function itemsAfter(batches: Iterable<Batch>, after: Cursor, room: { weig
       if (room.weight <= 0) return items;
       const value = batch.values[i] as FeedValue;
       const [{ json, step }, number] = [value, batch.first + i];
-      if ((value.begins || number === 1) && position < 2 * number - 1)
+      if (json !== '' && (value.begins || number === 1) && position < 2 * number - 1)
         items.push({ kind: 'FEED_ITEM_KIND_BEGIN', cursor: `${attempt}.${2 * number - 1}`, attempt, step });
       position = 2 * number;
-      items.push({ kind: 'FEED_ITEM_KIND_VALUE', cursor: `${attempt}.${position}`, attempt, step, json });
+      const kind = json === '' ? 'FEED_ITEM_KIND_BEGIN' : 'FEED_ITEM_KIND_VALUE';
+      items.push({ kind, cursor: `${attempt}.${position}`, attempt, step, json });
       room.weight -= weightOf(value);
     }
   }

@@ -14,11 +14,11 @@ import type { OwnedGroups } from '../../core/queue/owned-groups.ts';
 import type { RunEnds } from '../../core/reads/run-ends.ts';
 import { isFinal } from '../../store/instance-state.ts';
 import type { KnownState, WithStatus } from '../../store/status-store.ts';
-import { batchOf, type Cursor, cursorOf, endCursor, itemsAfter, valuesBefore } from './feed-pages.ts';
+import { batchOf, type Cursor, cursorOf, endCursor, itemsAfter, rowsPerRead, valuesBefore } from './feed-pages.ts';
 import type { FeedTails } from './feed-tails.ts';
 
 export interface ReadFeedsDeps {
-  store: WithStatus<'findStates' | 'listFeed'>;
+  store: WithStatus<'findStates' | 'findInstance' | 'listFeed'>;
   ownership: Pick<Ownership, 'require' | 'requireAccepting'>;
   groups: Pick<OwnedGroups, 'executions'>;
   runEnds: Pick<RunEnds, 'listen'>;
@@ -28,7 +28,7 @@ export interface ReadFeedsDeps {
 
 /** Interval at which a waiting call checks that this tracker still owns the group. */
 const ownerCheckMs = 250;
-const rowsPerRead = 1_000;
+const maxMessageLength = 1_000;
 
 /** A reader's place. It has no cursor after the end. */
 interface Place {
@@ -131,8 +131,15 @@ async function readStored(
   const { rows, full } = await deps.store.status.listFeed(id, cursor.attempt, valuesBefore(cursor), rowsPerRead);
   const items = itemsAfter(rows.values().map(batchOf), cursor, room);
   if (full || room.weight <= 0 || !isFinal(state)) return { items };
-  items.push({ kind: 'FEED_ITEM_KIND_END', cursor: endCursor, state: `INSTANCE_STATE_${state}` });
+  const message = state === 'FAILED' || state === 'LOST' ? await errorOf(deps, id) : '';
+  items.push({ kind: 'FEED_ITEM_KIND_END', cursor: endCursor, state: `INSTANCE_STATE_${state}`, message });
   return { items, ended: true };
+}
+
+/** Returns the first line of a run's error. Its stack stays out, because feeds are passed on to browsers. */
+async function errorOf({ store }: ReadFeedsDeps, id: string): Promise<string> {
+  const { message = '' } = (await store.status.findInstance({ id })) ?? {};
+  return (message.slice(0, maxMessageLength).split('\n')[0] ?? '').toWellFormed();
 }
 
 async function findRun({ store }: ReadFeedsDeps, id: string, group: string): Promise<KnownState> {

@@ -16,16 +16,17 @@ import type { Logger } from '../../../../shared/log/logger.ts';
 import type { Clock } from '../../../../shared/time/clock.ts';
 import { Pacer } from '../../../../shared/time/pacer.ts';
 import type { Ownership } from '../../core/ownership/ownership.ts';
-import type { OwnedGroups } from '../../core/queue/owned-groups.ts';
+import type { Execution, OwnedGroups } from '../../core/queue/owned-groups.ts';
 import type { QueueStore } from '../../store/queue-store.ts';
-import type { WithStatus } from '../../store/status-store.ts';
+import type { AttemptEnd } from '../../store/transitions.ts';
 import { rowOf } from './feed-pages.ts';
 import type { FeedTails, StoredBatch } from './feed-tails.ts';
+import { withdrawalOf, type WithdrawalStore } from './withdrawn-steps.ts';
 
 export interface FeedIntakeDeps {
-  store: Pick<QueueStore, 'appendLogs'> & WithStatus<'listFeed'>;
+  store: Pick<QueueStore, 'appendLogs'> & WithdrawalStore;
   ownership: Pick<Ownership, 'require'>;
-  groups: Pick<OwnedGroups, 'executions'>;
+  groups: Pick<OwnedGroups, 'executions' | 'isOf'>;
   feedTails: FeedTails;
   clock: Clock;
   log: Logger;
@@ -72,6 +73,18 @@ export class FeedIntake {
     }
   }
 
+  /** See `CoreCallbacks.withdrawValues`. */
+  withdraw(execution: Execution, end: AttemptEnd): Promise<void> | undefined {
+    const { store, groups, feedTails, log } = this.#deps;
+    const { stored, bytes } = feedTails.usageOf(execution);
+    // A former owner may have stored all values of a lost attempt.
+    const isUnknown = end.outcome === 'LOST' && !groups.isOf(execution.partition, execution.fence);
+    if (stored === 0 && !isUnknown) return undefined;
+    return withdrawalOf(store, execution, end)
+      .then((batch) => batch.values[0] && this.#append(execution.nodeGroup, [{ execution, batch, bytes }]))
+      .catch((error: unknown) => log.warn('store.failed', { operation: 'marks of a feed', error }));
+  }
+
   async #store(group: string, batches: readonly EmitBatch__Output[]): Promise<EmitAnswer[]> {
     const [accepted, answers]: [StoredBatch[], EmitAnswer[]] = [[], []];
     for (const batch of batches) {
@@ -84,12 +97,15 @@ export class FeedIntake {
         answers.push({ reason, message });
       }
     }
-    if (accepted.length === 0) return answers;
-    const gathered = this.#gathered.getOrInsert(group, { ...Promise.withResolvers<void>(), batches: [] });
-    gathered.batches.push(...accepted);
-    this.#write();
-    await gathered.promise;
+    if (accepted.length > 0) await this.#append(group, accepted);
     return answers;
+  }
+
+  #append(group: string, batches: readonly StoredBatch[]): Promise<void> {
+    const gathered = this.#gathered.getOrInsert(group, { ...Promise.withResolvers<void>(), batches: [] });
+    gathered.batches.push(...batches);
+    this.#write();
+    return gathered.promise;
   }
 
   async #check(group: string, given: EmitBatch__Output): Promise<StoredBatch> {
@@ -139,8 +155,9 @@ export class FeedIntake {
   }
 }
 
-function checkValue({ json, step }: FeedValue): void {
+function checkValue({ json, step, begins }: FeedValue): void {
   if (step.length > maxStepLength) refuse('step', step, 'use the name of the step');
+  if (json === '' && begins) return;
   try {
     JSON.parse(json);
   } catch {

@@ -33,13 +33,15 @@ export const feedCases: Case[] = [
     },
   },
   {
-    name: 'emit refuses a value above 64 KiB and an attempt above 16 MiB, and keeps all before that',
+    name: 'emit refuses a value above 64 KiB and an attempt above 16 MiB without a retry, and keeps all before that',
     needs: ['feeds'],
     play: async (stage) => {
       const text = 'x'.repeat(65_000);
-      expect(await stage.run('wide', { do: 'emit', text: text + text, count: 1 })).toMatch(
-        /^FAILED: .*limit is 64 KiB/,
-      );
+      const wide = { do: 'emit', text: text + text, count: 1 } as const;
+      expect(await stage.run('wide', wide, { max_retry_times: 1 })).toMatch(/^FAILED: .*limit is 64 KiB/);
+      expect(await Array.fromAsync(stage.client.followFeed(stage.nameOf('wide')))).toMatchObject([
+        { message: expect.stringContaining('limit is 64 KiB') },
+      ]);
       expect(await stage.run('long-feed', { do: 'emit', text, count: 300 })).toMatch(/^FAILED: .*more than 16 MiB/);
       const feed = (await feedOfTask(stage, 'long-feed')).map((item) => item.replace(text, 'x'));
       expect(feed).toEqual(['begin 1', ...numbered(258, 'x'), 'end FAILED']);
@@ -62,6 +64,7 @@ export const feedCases: Case[] = [
         'begin 1 plan',
         'plan: "a"',
         ...oneTry,
+        'begin 2 llm',
         ...oneTry,
         'end SUCCEEDED',
       ]);

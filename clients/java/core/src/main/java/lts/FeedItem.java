@@ -6,7 +6,7 @@ public final class FeedItem {
   public enum Kind {
     /** A value that the runner has emitted. */
     VALUE,
-    /** The mark before the first value of an attempt, or of a try of a step. Discard the earlier values with its step. */
+    /** The mark that an attempt, or a try of a step, starts or starts over. Discard the earlier values with its step. */
     BEGIN,
     /** The last item. */
     END
@@ -56,5 +56,10 @@ public final class FeedItem {
   /** The final state of the run in the last item, and otherwise UNKNOWN. */
   public JobState state() {
     return JobState.of(item.getState());
+  }
+
+  /** The first line of the error of a failed or lost run in the last item, and otherwise empty. */
+  public String message() {
+    return item.getMessage();
   }
 }

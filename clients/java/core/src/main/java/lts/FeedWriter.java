@@ -2,7 +2,9 @@ package lts;
 
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Function;
 import lts.proto.EmitBatch;
 import lts.proto.EmitRequest;
@@ -21,6 +23,8 @@ final class FeedWriter {
   volatile Function<EmitRequest, EmitResponse> server;
   private final HeldAttempt attempt;
   private final List<EmittedValue> unsent = new ArrayList<>();
+  /** The steps whose last try in this attempt has emitted. */
+  private final Set<String> shownSteps = new HashSet<>();
   private int unsentWeight;
   private int usedBytes;
   private int storedCount;
@@ -40,21 +44,29 @@ final class FeedWriter {
   synchronized void add(String json, StepTry step) {
     int bytes = json.getBytes(StandardCharsets.UTF_8).length;
     if (bytes > VALUE_BYTES)
-      throw new IllegalArgumentException("cannot emit a value of " + bytes + " bytes: the limit is 64 KiB of JSON; emit it in pieces");
+      throw new DoNotRetry("cannot emit a value of " + bytes + " bytes: the limit is 64 KiB of JSON; emit it in pieces");
     if (error != null) throw error;
     if (isClosed) throw new IllegalStateException("cannot emit: the attempt has ended; wait for the thread that emits");
     var value = EmittedValue.newBuilder().setJson(json);
-    if (step != null) value.setStep(step.name).setBegins(!step.hasEmitted);
+    if (step != null) value.setStep(step.name);
     bytes += value.getStepBytes().size();
     if (usedBytes + bytes > ATTEMPT_BYTES)
-      throw new IllegalStateException("cannot emit more than 16 MiB in one attempt; store large output elsewhere, and emit its address");
+      throw new DoNotRetry("cannot emit more than 16 MiB in one attempt; store large output elsewhere, and emit its address");
     usedBytes += bytes;
-    if (step != null) step.hasEmitted = true;
     if (server == null) return;
-    if (unsent.isEmpty()) Thread.ofVirtual().name("lts-feed").start(this::sendAll);
-    unsent.add(value.build());
-    unsentWeight += weightOf(unsent.getLast());
+    queue(value.setBegins(step != null && shownSteps.add(step.name)).build());
     if (unsentWeight > UNSENT_WEIGHT) flush();
+  }
+
+  /** Withdraws the values of an earlier try of a step in this attempt. The JobTracker does so between attempts. */
+  synchronized void startOver(String step) {
+    if (shownSteps.remove(step) && error == null) queue(EmittedValue.newBuilder().setStep(step).setBegins(true).build());
+  }
+
+  private void queue(EmittedValue value) {
+    if (unsent.isEmpty()) Thread.ofVirtual().name("lts-feed").start(this::sendAll);
+    unsent.add(value);
+    unsentWeight += weightOf(value);
   }
 
   /** Waits until all values so far are stored, and keeps an interrupt for later. Throws the error by which some are lost. */

@@ -440,7 +440,7 @@ public final class JobContext {
   /**
    * Adds a value to the run's feed as JSON, which clients read with {@link Run#feed(String)}. All values are stored before the result
    * of their step or run. It waits only while 1 MiB is unsent. A value may have 64 KiB, and an attempt 16 MiB. A durable runner emits
-   * only on the thread of a step.
+   * only on the thread of a step. A refused value throws {@link DoNotRetry}.
    */
   public void emit(Object value) {
     emitter().accept(value);
@@ -454,8 +454,16 @@ public final class JobContext {
     return value -> {
       if (step != null && step.hasEnded())
         throw new IllegalStateException("cannot emit: step " + step.name + " has ended; wait for the thread that emits");
-      feed.add(ValidText.mended(mapper().write(value, "the emitted value")), step);
+      feed.add(emittedJson(value), step);
     };
+  }
+
+  private String emittedJson(Object value) {
+    try {
+      return ValidText.mended(mapper().write(value, "the emitted value"));
+    } catch (IllegalArgumentException error) {
+      throw (DoNotRetry) new DoNotRetry("cannot emit: " + error.getMessage()).initCause(error);
+    }
   }
 
   /** Adds a line to the log of the run. It never blocks. */

@@ -19,8 +19,6 @@ final class StepTry {
   final String name;
   /** Whether the step has called {@link JobContext#markDone}. */
   boolean isMarkedDone;
-  /** Whether it has emitted a value. The FeedWriter guards it. */
-  boolean hasEmitted;
   volatile long timedOutAt;
   private final JobContext job;
   private final Journal journal;
@@ -39,6 +37,7 @@ final class StepTry {
   /** Calls the work, and returns the report of its end. Throws if a stop or a cancel may have cut the work short. */
   StepItem.Builder run(JobContext.StepWork<?> work, Type type) {
     var key = journal.keyOf(name);
+    job.feed.startOver(name);
     long beganAt = Time.now();
     var timer = new CompletableFuture<Void>();
     if (options.timeoutMs > 0) timer.completeOnTimeout(null, options.timeoutMs, TimeUnit.MILLISECONDS).thenRun(this::timeOut);
