@@ -87,7 +87,10 @@ it('emit refuses what is too large or no JSON, and stores all up to the limit', 
 it('a try that emits nothing leaves no values of the one before, also within one attempt', async () => {
   const tried = new Set<string>();
   const answered = Promise.withResolvers<void>();
-  const half = async ({ key, emit }: Pick<StepContext, 'key' | 'emit'>, error = new Error('overloaded')) => {
+  const half = async (
+    { key, emit }: Pick<StepContext, 'key' | 'emit'>,
+    error = new Error('overloaded'),
+  ): Promise<void> => {
     if (tried.has(key)) return;
     tried.add(key);
     await emit('half');
@@ -96,7 +99,10 @@ it('a try that emits nothing leaves no values of the one before, also within one
   const workers: Record<string, Runner> = {
     later: durable(({ step }) => step('llm', half)),
     beside: durable(({ step }) =>
-      Promise.all([step('llm', (own) => half(own, new RetryLater(0))).then(answered.resolve), step('other', () => answered.promise)]),
+      Promise.all([
+        step('llm', (own) => half(own, new RetryLater(0))).then(answered.resolve),
+        step('other', () => answered.promise),
+      ]),
     ),
     plain: ({ emit }) => half({ key: '', emit }),
   };

@@ -14,7 +14,6 @@ import { refuse, whole } from '../../../../shared/job/field-checks.ts';
 import { groupCheck } from '../../../../shared/job/job-names.ts';
 import type { Logger } from '../../../../shared/log/logger.ts';
 import type { Clock } from '../../../../shared/time/clock.ts';
-import { Pacer } from '../../../../shared/time/pacer.ts';
 import type { Ownership } from '../../core/ownership/ownership.ts';
 import type { Execution, OwnedGroups } from '../../core/queue/owned-groups.ts';
 import type { QueueStore } from '../../store/queue-store.ts';
@@ -32,8 +31,6 @@ export interface FeedIntakeDeps {
   log: Logger;
 }
 
-/** Under load, values are written at this interval. */
-const gatherMs = 10;
 const maxValuesPerCall = 20_000;
 /** Maximum number of values, and of their characters, that are being stored. */
 const maxInFlight = { values: 200_000, chars: 32 * 1024 * 1024 };
@@ -45,13 +42,12 @@ type Gathered = PromiseWithResolvers<void> & { batches: StoredBatch[] };
 /** Answers Emit. It writes through the background queue, so that values never delay a transition. */
 export class FeedIntake {
   readonly #deps: FeedIntakeDeps;
-  readonly #pacer: Pacer;
   readonly #gathered = new Map<string, Gathered>();
   readonly #inFlight = { values: 0, chars: 0 };
+  #isWriting = false;
 
   constructor(deps: FeedIntakeDeps) {
     this.#deps = deps;
-    this.#pacer = new Pacer(deps.clock, gatherMs, () => this.#write());
   }
 
   async take({ node_group: group, batches }: EmitRequest__Output): Promise<EmitResponse> {
@@ -104,7 +100,7 @@ export class FeedIntake {
   #append(group: string, batches: readonly StoredBatch[]): Promise<void> {
     const gathered = this.#gathered.getOrInsert(group, { ...Promise.withResolvers<void>(), batches: [] });
     gathered.batches.push(...batches);
-    this.#write();
+    if (!this.#isWriting) void this.#writeAll();
     return gathered.promise;
   }
 
@@ -134,24 +130,29 @@ export class FeedIntake {
     return { execution, batch: { attempt, first, values }, bytes: usage.bytes };
   }
 
-  #write(): void {
-    if (this.#gathered.size === 0 || !this.#pacer.allows()) return;
-    const { store, feedTails, clock, log } = this.#deps;
-    for (const [group, { batches, resolve, reject }] of this.#gathered) {
-      const rows = batches.map(({ execution, batch }) => rowOf(execution.id, batch, clock.now()));
-      store.appendLogs(group, rows).then(
-        () => {
-          for (const { execution } of batches) execution.loggedAt = clock.monotonic();
-          feedTails.add(batches);
-          resolve();
-        },
-        (error: unknown) => {
-          log.warn('store.failed', { operation: 'appendLogs', error });
-          reject(new LtsError('STORE_FAILED', 'the store did not take the values; call again'));
-        },
-      );
+  /** Values never wait for a timer. They gather only while the writes before them are under way. */
+  async #writeAll(): Promise<void> {
+    this.#isWriting = true;
+    while (this.#gathered.size > 0) {
+      const turn = [...this.#gathered];
+      this.#gathered.clear();
+      await Promise.all(turn.map((each) => this.#write(...each)));
     }
-    this.#gathered.clear();
+    this.#isWriting = false;
+  }
+
+  async #write(group: string, { batches, resolve, reject }: Gathered): Promise<void> {
+    const { store, feedTails, clock, log } = this.#deps;
+    try {
+      const rows = batches.map(({ execution, batch }) => rowOf(execution.id, batch, clock.now()));
+      await store.appendLogs(group, rows);
+      for (const { execution } of batches) execution.loggedAt = clock.monotonic();
+      feedTails.add(batches);
+      resolve();
+    } catch (error) {
+      log.warn('store.failed', { operation: 'appendLogs', error });
+      reject(new LtsError('STORE_FAILED', 'the store did not take the values; call again'));
+    }
   }
 }
 
