@@ -177,7 +177,7 @@ describe('log lines', () => {
     tracker.session.tasks([taskOf({})]);
     await eventually(() => tracker.session.results.length === 1);
     // A short run's lines come with its result.
-    expect(tracker.session.lines).toEqual([]);
+    expect(tracker.session.logFrames).toEqual([]);
     expect(tracker.session.results[0]?.logs.map(({ text }) => text)).toEqual([
       'shipped {"order":1}',
       'shipped {"order":"2","error":"Error: late"}',

@@ -78,8 +78,9 @@ export class FakeSession {
     return this.resultFrames.flatMap(({ results }) => results);
   }
 
+  /** The lines of log frames, then those that came with the results of short runs. */
   get lines(): LogLine__Output[] {
-    return this.logFrames.flatMap(({ lines }) => lines);
+    return [...this.logFrames.flatMap(({ lines }) => lines), ...this.results.flatMap(({ logs }) => logs)];
   }
 
   get inventory(): HeldAttempt__Output[] | undefined {
