@@ -1,4 +1,5 @@
 import pg from 'pg';
+import { sqlCodes } from '../../services/job-tracker/store/postgres/sql-codes.ts';
 import { epochOf, record } from '../checker/history.ts';
 
 /** Name of the observer's connection, which faults do not affect. */
@@ -78,6 +79,8 @@ export class CommitOrder {
     const [seq, fence] = [text(change, 'seq') ?? '', field(change, 'fence')];
     if (Number.isNaN(fence) || this.#fences.get(seq) === fence) return;
     this.#fences.set(seq, fence);
+    // A returned task is undone: its run is queued again, with the fence of the attempt before.
+    if (field(change, 'state') < sqlCodes.EXECUTING) return;
     this.begun++;
     this.#seen(field(change, 'part'), epochOf(fence));
   }
@@ -116,7 +119,7 @@ function position(lsn: string): bigint {
 }
 
 const patterns = new Map(
-  ['seq', 'part', 'epoch', 'fence'].map((column) => [column, new RegExp(` ${column}\\[[a-z]+\\]:(\\S+)`)]),
+  ['seq', 'part', 'epoch', 'fence', 'state'].map((column) => [column, new RegExp(` ${column}\\[[a-z]+\\]:(\\S+)`)]),
 );
 
 function text(change: string, column: string): string | undefined {
