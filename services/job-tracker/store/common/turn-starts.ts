@@ -4,7 +4,7 @@ import { policyText } from './policy-text.ts';
 
 /**
  * Gives the slots of a promote to the rows that it has made ready, both in their order. A row needs all that its task
- * carries, so one with a large job or a state waits for the dispatcher. postgres/functions/keys/start_released.sql has the same.
+ * carries, so one with a large job or a state waits for the dispatcher. postgres/functions/keys/give_turns.sql has the same.
  */
 export function startsOfTurn(t: Promote, ready: readonly NewlyReady[], hasState: (seq: number) => boolean): Start[] {
   if (t.slots === undefined) return [];

@@ -5,6 +5,9 @@ RETURNS SETOF own.outcome LANGUAGE plpgsql AS $$
 DECLARE
   v_released bigint[];
   v_taken_back own.outcome[];
+  v_started json;
+  -- The keys whose starts start_in_keys must follow, once for each start.
+  v_started_keys text[];
 BEGIN
   WITH served AS (
     SELECT group_id, name FROM own.noted_keys() n WHERE part = p_part
@@ -55,14 +58,35 @@ BEGIN
         -- A run with a hold has begun, which gives its rank.
         UNION ALL SELECT ctid, priority - 4294967296, seq, id, false FROM lts.live WHERE ctid = ANY (s.holders) AND state + 0 = ${WAITING}) c) r
     WHERE NOT s.is_plain AND CASE WHEN r.is_ready THEN NOT r.is_first AND (s.holds_urgent OR r.priority NOT IN (-2147483648, -2147483648 - 4294967296)) ELSE r.is_first END
+  ), kinds AS (
+    -- A released run may take a slot of its kind, as in startsOfTurn of common/turn-starts.ts.
+    SELECT m.at, m.is_ready, l.priority, l.seq,
+      CASE WHEN p_slots IS NOT NULL AND NOT m.is_ready AND l.attempts = 0 AND coalesce(l.checkpoint, '') = '' AND l.signals IS NULL THEN
+        (SELECT concat_ws(E'\n', (SELECT name FROM lts.node_group WHERE group_id = l.group_id), type, coalesce(policy, ''))
+          FROM lts.instance WHERE id = l.id AND octet_length(job) <= 4096) END COLLATE "C" AS kind
+    FROM moves m, LATERAL (SELECT * FROM lts.live WHERE ctid = m.at OFFSET 0) l
+  ), slotted AS (
+    -- Grouping pairs runs and slots in linear time, since commits may not use hash or merge joins.
+    SELECT max(at) AS at, bool_or(is_ready) AS is_ready, max(fence) AS fence, max(worker_index) AS worker_index FROM (
+      SELECT kind, row_number() OVER (PARTITION BY kind ORDER BY priority, seq) AS place, at, is_ready, NULL::bigint AS fence, NULL::int AS worker_index FROM kinds
+      UNION ALL SELECT kind, row_number() OVER (PARTITION BY kind ORDER BY n), NULL, NULL, fence, worker_index FROM (
+        SELECT (s ->> 'kind') COLLATE "C" AS kind, (s ->> 'fence')::bigint AS fence, (s ->> 'workerIndex')::int AS worker_index, n
+        FROM jsonb_array_elements(p_slots) WITH ORDINALITY u (s, n)) slots) each_one
+    GROUP BY kind, place HAVING max(at) IS NOT NULL
   ), moved AS (
     UPDATE lts.live l SET state = CASE WHEN m.is_ready THEN ${WAITING} ELSE ${READY} END, due_at = CASE WHEN m.is_ready THEN own.held_by_key() ELSE p_release_at END
-    FROM moves m WHERE l.ctid = m.at RETURNING l.seq, l.priority, l.id, l.group_id, m.is_ready
+    FROM slotted m WHERE l.ctid = m.at AND m.fence IS NULL RETURNING l.seq, l.priority, l.id, l.group_id, m.is_ready, m.fence, NULL AS started_key
+  ), started AS (
+    UPDATE lts.live l SET state = ${EXECUTING}, due_at = p_release_at, attempts = 1, worker_id = p_worker_ids[m.worker_index], fence = m.fence, assigned_at = p_now,
+      is_ahead = NULL, is_asleep = NULL, is_handed_over = NULL, in_backoff = NULL, has_unseen = NULL, last_save = NULL
+    FROM slotted m WHERE l.ctid = m.at AND m.fence IS NOT NULL RETURNING l.seq, l.priority, l.id, l.group_id, m.is_ready, m.fence, l.limit_key
   )
   SELECT array_agg(seq ORDER BY priority, seq) FILTER (WHERE NOT is_ready),
+    json_agg(json_build_object('seq', seq, 'fence', fence) ORDER BY priority, seq) FILTER (WHERE fence IS NOT NULL),
+    array_agg(own.key_note(p_part, group_id, started_key)) FILTER (WHERE fence IS NOT NULL),
     array_agg(own.outcome('heldByKey', p_ord, json_build_object(
-      'nodeGroup', (SELECT name FROM lts.node_group g WHERE g.group_id = moved.group_id), 'id', id, 'seq', seq, 'wasReady', true))) FILTER (WHERE is_ready)
-  INTO v_released, v_taken_back FROM moved;
+      'nodeGroup', (SELECT name FROM lts.node_group g WHERE g.group_id = changed.group_id), 'id', id, 'seq', seq, 'wasReady', true))) FILTER (WHERE is_ready)
+  INTO v_released, v_started, v_started_keys, v_taken_back FROM (TABLE moved UNION ALL TABLE started) changed;
   PERFORM set_config('lts.noted_keys', coalesce(string_agg(note, ';'), ''), true)
   FROM unnest(string_to_array(current_setting('lts.noted_keys', true), ';')) note WHERE NOT starts_with(note, p_part || '#');
   IF v_taken_back IS NOT NULL THEN
@@ -70,8 +94,9 @@ BEGIN
   END IF;
   IF v_released IS NOT NULL THEN
     RETURN QUERY SELECT * FROM own.ready_rows(array_fill(p_ord, ARRAY[cardinality(v_released)]), v_released);
-    IF p_slots IS NOT NULL THEN
-      RETURN QUERY SELECT * FROM own.start_released(p_ord, p_part, p_now, v_released, p_slots, p_worker_ids);
-    END IF;
+  END IF;
+  IF v_started IS NOT NULL THEN
+    PERFORM own.start_in_keys(v_started_keys, array_fill(p_now, ARRAY[cardinality(v_started_keys)]));
+    RETURN NEXT own.outcome('set', p_ord, json_build_object('started', v_started));
   END IF;
 END $$;
