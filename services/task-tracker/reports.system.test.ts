@@ -108,6 +108,25 @@ describe('results', () => {
     expect(stored(dataDir, 'n1')).toEqual([]);
   });
 
+  it('are delivered before the Goodbye, also for a task that comes with the last ack of a shutdown', async () => {
+    const tracker = await fakeTracker({ acksResults: false });
+    const events: string[] = [];
+    const log = { ...silentLogger, info: (event: string) => void events.push(event) };
+    const worker = await startWorker(tracker, () => undefined, { deliverMs: 30_000, log });
+    const { session } = tracker;
+    session.tasks([taskOf({})]);
+    await eventually(() => session.results.length === 1);
+    const drained = worker.drain();
+    await eventually(() => session.leaving && events.includes('failstore.stored'));
+    tracker.options.acksResults = true;
+    const sequence = session.resultFrames[0]?.sequence ?? 0;
+    session.send({ tasks: { tasks: [taskOf({})], first_acked: sequence, last_acked: sequence } });
+    await drained;
+    expect(worker.undelivered).toEqual([]);
+    expect(session.results.at(-1)).toMatchObject({ outcome: 'ATTEMPT_OUTCOME_INTERRUPTED' });
+    expect(session.goodbye).toBe(true);
+  });
+
   it('are in the FailStore after a second without an ack', async () => {
     const dataDir = folder();
     const tracker = await fakeTracker({ acksResults: false });

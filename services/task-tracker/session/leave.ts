@@ -71,8 +71,10 @@ function waitUntil(node: WorkerNode, condition: () => boolean, limitMs: number, 
       resolve(met);
     };
     const timer = clock.after(limitMs, () => end(condition()));
-    const unsubscribe = node.onChange(() => {
+    const check = (): void => {
       if (condition()) end(true);
-    });
+    };
+    // Checks after the whole frame, because its acks come before its tasks, which owe further results.
+    const unsubscribe = node.onChange(() => queueMicrotask(check));
   });
 }

@@ -321,7 +321,7 @@ export class WorkerNode implements SessionHost {
         this.#reports.finish(
           this.attempts.addWithoutRun(instance_id, attempt),
           'ATTEMPT_OUTCOME_CANCELLED',
-          'not on this worker',
+          'cancelled before it began',
         );
       else if (known.result === undefined) {
         handles.push(known.handle);
