@@ -30,6 +30,8 @@ type lane struct {
 	isBusy   bool
 	failures int
 	readyAt  time.Time
+	// sent has the attempts whose ends are in the open call.
+	sent []*heldAttempt
 }
 
 func (l *lane) isReady() bool { return !l.isBusy && time.Now().After(l.readyAt) }
@@ -82,7 +84,7 @@ func (s *session) exchange(l *lane, request *ltspb.ExchangeTasksRequest, settle 
 // is open, it also asks for tasks ahead. It is nil if it would ask for nothing.
 func (s *session) poll(ends int) *ltspb.TakeTasksRequest {
 	waiting, unwanted := s.waitingRuns()
-	free := s.Slots - len(s.running) + waiting - len(s.ahead) - len(s.ended) - s.asked + ends
+	free := s.Slots - len(s.running) + waiting - len(s.ahead) - s.unstoredEnds() - s.asked + ends
 	wantsAhead := ends > 0 && s.asked == 0
 	if free <= 0 && !wantsAhead || s.isClosing() || len(unwanted) == len(s.offer.Types) {
 		return nil
@@ -117,6 +119,9 @@ func (s *session) waitingRuns() (count int, unwanted map[string]bool) {
 	return len(s.waiting), unwanted
 }
 
+// unstoredEnds counts the attempts whose end is not stored yet. They keep their slots, so that none pile up.
+func (s *session) unstoredEnds() int { return len(s.ended) + len(s.ends[0].sent) + len(s.ends[1].sent) }
+
 func (s *session) sendPoll() {
 	if !s.polls.isReady() {
 		return
@@ -131,34 +136,47 @@ func (s *session) sendPoll() {
 	}
 }
 
+// laneForEnds returns the lane that may send the ends now, or nil. A worker that ends more jobs than it has slots during
+// one call makes a second call beside it, so that it and the JobTracker work at the same time.
+func (s *session) laneForEnds() *lane {
+	first, second := &s.ends[0], &s.ends[1]
+	if second.isBusy || second.failures > 0 {
+		first, second = second, first
+	}
+	switch {
+	case len(s.running) > 0 && time.Now().Before(s.gatherUntil):
+		return nil
+	case first.isReady():
+		return first
+	case first.failures == 0 && second.isReady() && s.asked == 0 && len(s.ended) >= s.Slots:
+		return second
+	}
+	return nil
+}
+
 func (s *session) sendEnds() {
-	if !s.ends.isReady() || len(s.running) > 0 && time.Now().Before(s.gatherUntil) {
+	l := s.laneForEnds()
+	if l == nil {
 		return
 	}
 	var sent []*heldAttempt
 	request, size := &ltspb.ExchangeTasksRequest{}, 0
-	for _, h := range s.ended {
+	s.ended = slices.DeleteFunc(s.ended, func(h *heldAttempt) bool {
 		awaitsLines := !h.lines.isEmpty() && s.logs.failures == 0 && time.Since(h.renewedAt) < s.Lease/3
-		if !awaitsLines && size <= max(s.ends.room(), 4_096) && len(sent) < maxItems {
-			sent, request.Ends, size = append(sent, h), append(request.Ends, h.end), size+proto.Size(h.end)
+		if awaitsLines || size > max(l.room(), 4_096) || len(sent) == maxItems {
+			return false
 		}
-	}
+		sent, request.Ends, size = append(sent, h), append(request.Ends, h.end), size+proto.Size(h.end)
+		return true
+	})
 	if len(sent) == 0 {
 		return
 	}
-	if s.ends.failures == 0 {
+	l.sent = sent
+	if l.failures == 0 {
 		request.Poll = s.poll(len(sent))
 	}
-	s.exchange(&s.ends, request, func(answers []*ltspb.ExchangeAnswer, _ error) {
-		// The sent attempts are in the order of s.ended.
-		rest := sent
-		s.ended = slices.DeleteFunc(s.ended, func(h *heldAttempt) bool {
-			isSent := len(rest) > 0 && rest[0] == h
-			if isSent {
-				rest = rest[1:]
-			}
-			return isSent
-		})
+	s.exchange(l, request, func(answers []*ltspb.ExchangeAnswer, _ error) {
 		for i, h := range sent {
 			if answer := answers[i]; answer == nil {
 				h.wasSent, s.ended = true, append(s.ended, h)

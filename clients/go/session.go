@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"light-task-scheduler/lts/ltspb"
@@ -30,15 +31,16 @@ type session struct {
 	waiting map[*heldAttempt]string
 	// ahead has the tasks that wait for a slot, the oldest first.
 	ahead []aheadTask
-	// ended has the attempts whose end is not stored yet. They keep their slots, so that none pile up.
+	// ended has the attempts whose end waits for a call.
 	ended []*heldAttempt
 	// logging has the attempts whose log lines wait, and waitingBytes is the memory of those.
 	logging      []*heldAttempt
 	waitingBytes int
 	// asked is the number of tasks that open calls may bring.
-	asked                         int
-	polls, ends, extensions, logs lane
-	gatherUntil                   time.Time
+	asked                   int
+	polls, extensions, logs lane
+	ends                    [2]lane
+	gatherUntil             time.Time
 	// graceUntil is zero until the shutdown.
 	graceUntil time.Time
 	refusal    error
@@ -60,7 +62,7 @@ func (s *session) run(stop <-chan struct{}) error {
 	defer s.cancel()
 	defer s.sayGoodbye(true)
 	ticks := time.Tick(50 * time.Millisecond)
-	for !s.isClosing() || len(s.running)+len(s.ahead)+len(s.ended)+len(s.logging)+s.asked > 0 {
+	for !s.isClosing() || len(s.running)+len(s.ahead)+s.unstoredEnds()+len(s.logging)+s.asked > 0 {
 		s.advanceAhead(false)
 		s.sendEnds()
 		s.sendPoll()
@@ -114,7 +116,7 @@ func (s *session) leftBehind() (err error) {
 	for held := range s.running {
 		err = errors.Join(err, fmt.Errorf("lts: the handler of run %s ignores its context", held.task.InstanceId))
 	}
-	for _, held := range s.ended {
+	for _, held := range slices.Concat(s.ended, s.ends[0].sent, s.ends[1].sent) {
 		err = errors.Join(err, fmt.Errorf("lts: the result of run %s is lost, so it may run again", held.task.InstanceId))
 	}
 	return err

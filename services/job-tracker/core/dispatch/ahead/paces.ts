@@ -24,9 +24,10 @@ export class WorkerPace {
     this.#ends = Math.max(0, this.#ends - memoryMs / aheadMs);
   }
 
-  /** Returns the number of tasks that the worker gets through in `aheadMs`. */
-  room(now: number): number {
-    return Math.min(maxAhead, Math.floor((this.#endsAt(now) * aheadMs) / memoryMs));
+  /** Returns the number of tasks that the worker gets through in `aheadMs`, and while they are on their way. */
+  room(now: number, underwayMs = 0): number {
+    const spanMs = aheadMs + Math.min(underwayMs, aheadMs);
+    return Math.min(maxAhead, Math.floor((this.#endsAt(now) * spanMs) / memoryMs));
   }
 
   #endsAt(now: number): number {

@@ -43,6 +43,8 @@ export class PollStream implements SessionStream {
     onDrain: () => undefined,
     close: () => undefined,
   };
+  /** Time that the last poll for tasks ahead has taken. */
+  replyMs = 0;
   readonly #events: PollEvents;
   readonly #clock: Clock;
   /** The open polls, the oldest first. */
@@ -150,14 +152,21 @@ export class PollStream implements SessionStream {
     this.#grant();
   }
 
-  #take({ maxTasks }: Poll): RawTask[] {
-    let [count, bytes] = [0, 0];
-    for (const task of this.#tasks) {
-      bytes += sizeOf(task);
-      if (count === maxTasks || (count > 0 && bytes > maxReplyBytes)) break;
-      count++;
+  /** A task that begins at once goes only to a poll that has reserved a slot for it. */
+  #take({ slots, maxTasks }: Poll): RawTask[] {
+    const taken: RawTask[] = [];
+    let freeSlots = slots;
+    let bytes = 0;
+    for (const task of this.#tasks.splice(0)) {
+      const needsSlot = !task.begin_within;
+      const hasRoom = taken.length < maxTasks && (freeSlots > 0 || !needsSlot);
+      if (hasRoom) bytes += sizeOf(task);
+      if (hasRoom && (taken.length === 0 || bytes <= maxReplyBytes)) {
+        taken.push(task);
+        if (needsSlot) freeSlots--;
+      } else this.#tasks.push(task);
     }
-    return this.#tasks.splice(0, count).filter((task) => this.#events.handOut(task));
+    return taken.filter((task) => this.#events.handOut(task));
   }
 
   #close(poll: Poll, tasks: RawTask[]): void {

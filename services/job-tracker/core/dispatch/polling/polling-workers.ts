@@ -91,11 +91,15 @@ export class PollingWorkers {
       const { session } = stream;
       let workThreads = stream.wanted - session.wantedAhead + slots - (held ?? 0);
       for (const { finishing, waitsForParts } of worker.executions) if (!finishing && !waitsForParts) workThreads++;
+      // A poll without slots does not say how many are taken.
+      if (slots === 0) workThreads = worker.info.workThreads || workThreads;
       worker.info = { workThreads: Math.max(workThreads, 1), host, pid, version, release, address };
-      const room = held === undefined ? 0 : worker.pace.room(this.#deps.clock.monotonic()) - held - session.wantedAhead;
+      const askedAt = this.#deps.clock.monotonic();
+      const room = held === undefined ? 0 : worker.pace.room(askedAt, stream.replyMs) - held - session.wantedAhead;
       const ahead = Math.max(0, Math.min(room, maxPolledTasks - slots));
       const tasks = await stream.poll({ slots, ahead }, request.wait, left);
       session.heardAt = this.#deps.clock.monotonic();
+      if (ahead > 0) stream.replyMs = session.heardAt - askedAt;
       return { tasks: tasks.map(withFixedPeriod), ...(held !== undefined && { recall: stream.takeRecall() }) };
     } finally {
       this.#polls.remove(request.node_group);

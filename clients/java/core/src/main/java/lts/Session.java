@@ -18,7 +18,8 @@ import lts.proto.*;
 
 /**
  * A running worker. Polls, results, extensions and logs each have a thread with one call in flight, so that none waits
- * for another. A fifth thread stops runners in time, and ends the session.
+ * for another. A fifth thread stops runners in time, and ends the session. A worker that ends more jobs than it has slots
+ * during one call of results makes a second call beside it, so that it and the JobTracker work at the same time.
  *
  * <p>An attempt has its slot until its end is answered. A call that may bring tasks reserves their slots first.
  * An attempt that waits for parts has a thread, but no slot. Short tasks that come ahead take the slots of ended runners.
@@ -64,6 +65,8 @@ final class Session {
   private final Set<HeldAttempt> active = new LinkedHashSet<>();
   /** Tasks that wait for a slot, the oldest first. They are not held yet. */
   private final ArrayDeque<HeldAttempt> ahead = new ArrayDeque<>();
+  /** The held attempts whose ends are in open calls. */
+  private final Set<HeldAttempt> sending = new HashSet<>();
   private int reserved;
   /** The attempts of the last reply, and their start. */
   private List<HeldAttempt> newest = List.of();
@@ -80,7 +83,8 @@ final class Session {
 
   void start() {
     addLoop("polls", this::poll);
-    addLoop("results", this::deliver);
+    addLoop("results", () -> deliver(false));
+    addLoop("more-results", () -> deliver(true));
     addLoop("extensions", this::extend);
     addLoop("logs", () -> {
       logs.send();
@@ -112,12 +116,13 @@ final class Session {
   }
 
   /** Sends the ends that have gathered, and takes tasks for their slots. */
-  private void deliver() throws InterruptedException {
+  private void deliver(boolean isSecond) throws InterruptedException {
     List<HeldAttempt> ends;
     int count;
     boolean wantsAhead;
     synchronized (this) {
-      ends = awaitEnds();
+      ends = awaitEnds(isSecond);
+      sending.addAll(ends);
       // Each lost reply would cost further tasks their leases, so a repeated call takes none.
       var isFirstTry = ends.stream().allMatch(attempt -> attempt.tries == 0);
       wantsAhead = isFirstTry && reserved == 0 && !isStopping();
@@ -136,14 +141,20 @@ final class Session {
     Exchange.requireAnswered(answers);
   }
 
-  private List<HeldAttempt> awaitEnds() throws InterruptedException {
+  private List<HeldAttempt> awaitEnds(boolean isSecond) throws InterruptedException {
     while (true) {
       advanceAhead(false);
-      var isGathering = isGathering();
-      var ends = isGathering ? List.<HeldAttempt>of() : nextEnds();
+      var mayCall = sending.isEmpty() ? !isSecond : fillsSecondCall();
+      var isGathering = mayCall && isGathering();
+      var ends = mayCall && !isGathering ? nextEnds() : List.<HeldAttempt>of();
       if (!ends.isEmpty()) return ends;
       wait(isGathering ? 1 : ahead.isEmpty() ? 0 : Math.max(1, ahead.getFirst().beginBy - Time.now()));
     }
+  }
+
+  private boolean fillsSecondCall() {
+    return reserved == 0 && held.size() - active.size() - sending.size() >= settings.slots()
+        && sending.stream().allMatch(attempt -> attempt.tries == 1);
   }
 
   private boolean isGathering() {
@@ -152,7 +163,8 @@ final class Session {
 
   private List<HeldAttempt> nextEnds() {
     var ready = held.stream()
-        .filter(attempt -> attempt.end() != null && (!logs.has(attempt) || Time.now() - attempt.endedAt > LOG_WAIT_MS))
+        .filter(attempt -> attempt.end() != null && !sending.contains(attempt))
+        .filter(attempt -> !logs.has(attempt) || Time.now() - attempt.endedAt > LOG_WAIT_MS)
         .sorted(Comparator.comparingInt(attempt -> attempt.tries))
         .limit(Limits.BATCH_ITEMS)
         .toList();
@@ -238,6 +250,7 @@ final class Session {
     } finally {
       synchronized (this) {
         reserved -= count;
+        ends.forEach(sending::remove);
         wake();
       }
     }
