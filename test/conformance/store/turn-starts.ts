@@ -56,6 +56,8 @@ export function turnStarts(fixture: () => StoreFixture): void {
     expect(executing[0]).toMatchObject({ attempt: 1, worker: otherWorker, assignedAt: t0 + 5_000, isAhead: false });
     expect(new Set(outcome.started)).toEqual(new Set(executing.map(({ seq, fence }) => ({ seq, fence }))));
     expect([outcome.ready.length, outcome.nextDueAt]).toEqual([6, undefined]);
+    // The owner follows each start from the row as it was before.
+    expect(outcome.ready.map(({ attempts }) => attempts)).toEqual([0, 0, 0, 0, 0, 0]);
   });
 
   it.each<[string, Partial<Admit>]>([
