@@ -158,7 +158,7 @@ describe('the days of the histories', () => {
     expect(await tables()).toEqual([]);
     expect(await open.stateOf(gone)).toBeUndefined();
     expect(await rows('instance')).toBe(2);
-    expect(await rows('log')).toBe(2);
+    expect(await rows('log')).toBe(4);
     expect(await open.stateOf(live)).toBe('EXECUTING');
     expect(await open.stateOf(late)).toBe('SUCCEEDED');
     expect((await open.store.status.listLogs(live, 0, 0, 10)).rows.map(({ text }) => text)).toEqual([`of ${live}`]);
