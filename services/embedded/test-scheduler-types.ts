@@ -3,11 +3,12 @@ import type { Attempt__Output } from '../../shared/grpc/generated/lts/v1/Attempt
 import type { Duration } from '../../shared/job/new-fields.ts';
 import type { JobClient } from '../job-client/index.ts';
 import type { MemberOptions } from './members.ts';
+import type { Moment } from '../../shared/time/given-time.ts';
 
 /** Options of `testScheduler`. */
 export interface TestSchedulerOptions extends MemberOptions {
   /** The time at the start: a Date, milliseconds since 1970 UTC, or a text such as "2027-03-01T00:00:00Z". Default: now. */
-  now?: Date | number | string | undefined;
+  now?: Moment | number | string | undefined;
   /** Settings of the tracker, such as `{ backlogLimit: 10 }`. */
   settings?: { backlogLimit?: number; maxParts?: number } | undefined;
 }
@@ -31,7 +32,7 @@ export interface TestScheduler extends AsyncDisposable {
   /** Resolves when all that is due has run, and each run has ended or waits. Throws DEADLINE_PASSED, naming a busy runner. */
   settle(options?: AdvanceOptions): Promise<void>;
   /** Moves the time by a duration or to a Date, and stops to settle wherever something is due. */
-  advance(by: Duration | Date, options?: AdvanceOptions): Promise<void>;
+  advance(by: Duration | Moment, options?: AdvanceOptions): Promise<void>;
   /** Returns the texts of a run's log. */
   logs(instanceId: string): Promise<string[]>;
   /** Returns the attempts of a run, oldest first. */

@@ -23,6 +23,7 @@ import { settingsFor } from '../standalone/config.ts';
 import { memberOptions, startMembers } from './members.ts';
 import { configOf } from './settings.ts';
 import type { AdvanceOptions, TestScheduler, TestSchedulerOptions } from './test-scheduler-types.ts';
+import { type Moment, momentMs, withoutTemporal } from '../../shared/time/given-time.ts';
 
 const known = [...memberOptions, 'now', 'settings'] satisfies (keyof TestSchedulerOptions)[];
 
@@ -72,7 +73,7 @@ export async function startTestScheduler(
 }
 
 function timeOf(now: TestSchedulerOptions['now'] = systemClock.now()): number {
-  const time = typeof now === 'string' ? parseInstant(now) : Number(now);
+  const time = typeof now === 'string' ? parseInstant(now) : (momentMs(now) ?? Number(now));
   if (time === undefined || !Number.isInteger(time) || time <= 0 || time > maxTime)
     refuse('now', now, 'give a time after 1970, such as "2027-03-01T00:00:00Z"');
   return time;
@@ -129,11 +130,11 @@ export class PlayedScheduler implements TestScheduler {
     }
   }
 
-  async advance(by: Duration | Date, options?: AdvanceOptions): Promise<void> {
+  async advance(by: Duration | Moment, options?: AdvanceOptions): Promise<void> {
     this.#requireOpen();
     const clock = this.clock;
-    const byMs = by instanceof Date ? by.getTime() - clock.now() : typeof by === 'string' ? parseDuration(by) : by;
-    const goal = clock.now() + (byMs ?? Number.NaN);
+    const byMs = typeof by === 'string' ? parseDuration(by) : withoutTemporal(by, 'by');
+    const goal = momentMs(by) ?? clock.now() + (typeof byMs === 'number' ? byMs : Number.NaN);
     if (!Number.isInteger(goal) || goal < clock.now() || goal > maxTime)
       refuse('by', by, `give a duration such as "3d", or a Date from ${this.now.toISOString()} on`);
     if (this.#isAdvancing) throw new LtsError('INVALID_ARGUMENT', 'the time is being moved; await each advance');

@@ -7,3 +7,4 @@ export type { Limits } from './limits/limits.ts';
 export type { Calendars } from './schedules/calendars.ts';
 export type { Schedules } from './schedules/schedules.ts';
 export type { Workflows } from './workflows/workflows.ts';
+export type { RunMethods } from './jobs/submitted-run.ts';

@@ -44,6 +44,7 @@ import {
 } from './jobs/read-runs.ts';
 import { runJob, type RunJobDeps, type RunOptions, waitForSuccess } from './jobs/run-job.ts';
 import { callTimeoutMs, signalJob } from './jobs/signal-job.ts';
+import { type RunMethods, withRunMethods } from './jobs/submitted-run.ts';
 import { EndWaiter, readInstance } from './jobs/wait-for-end.ts';
 import { Limits } from './limits/limits.ts';
 import { clientMetrics } from './metrics.ts';
@@ -73,8 +74,8 @@ export type Instance = Instance__Output;
 
 /** Outcome of a submit. */
 export type SubmittedJob = SubmitResult__Output;
-/** The outcome of submitting a job of a type with a `result` schema. `wait` adds the typed `result` for it. */
-export type SubmittedTypedJob<Result> = SubmittedJob & ResultType<Result>;
+/** The outcome of a submit, with the methods of its run. `Result` comes from the `result` schema of the job's type. */
+export type SubmittedTypedJob<Result = unknown> = SubmittedJob & ResultType<Result> & RunMethods<Result>;
 
 /** Outcome of a cancel. */
 export type CancelledJobs = CancelJobResponse__Output;
@@ -189,20 +190,20 @@ export class JobClient {
    * with the same `request_id`, or with `instance_id: error.instanceId`.
    */
   submit<Result>(job: TypedJob<Result>): Promise<SubmittedTypedJob<Result>>;
-  submit(job: JobInput): Promise<SubmittedJob>;
-  submit(job: JobInput): Promise<SubmittedJob> {
+  submit(job: JobInput): Promise<SubmittedTypedJob>;
+  submit(job: JobInput): Promise<SubmittedTypedJob> {
     if (this.#tracer === undefined) return this.#submit(job);
     return withSendSpan(this.#tracer, [job], (trace) => this.#submit(job, trace));
   }
 
-  async #submit(job: JobInput, trace?: TraceContext): Promise<SubmittedJob> {
+  async #submit(job: JobInput, trace?: TraceContext): Promise<SubmittedTypedJob> {
     this.#requireOpen();
     const list = new ResultList(1, this.#deps.submitter.outcomes);
     const pending = fromValues(atTestTime(job, this.#deps.clock), this.#nodeGroup, list, 0, trace, this.#namespace);
     if (!this.#deps.submitter.hasRoom) await this.#deps.submitter.whenRoom();
     this.#deps.submitter.submit(pending);
     const [result] = (await list.all()) as [SubmittedJob];
-    return withReaderOf(job, requireAccepted(result, ` (instance_id ${pending.instanceId})`));
+    return this.#runOf(job, requireAccepted(result, ` (instance_id ${pending.instanceId})`));
   }
 
   /** A start bypasses the FailStore, because its message cannot wait there. */
@@ -225,15 +226,15 @@ export class JobClient {
    * its `instance_id`. Applies backpressure while too many jobs are in flight.
    */
   submitMany<Result>(jobs: readonly TypedJob<Result>[]): Promise<SubmittedTypedJob<Result>[]>;
-  submitMany(jobs: readonly JobInput[]): Promise<SubmittedJob[]>;
-  async submitMany(jobs: readonly JobInput[]): Promise<SubmittedJob[]> {
+  submitMany(jobs: readonly JobInput[]): Promise<SubmittedTypedJob[]>;
+  async submitMany(jobs: readonly JobInput[]): Promise<SubmittedTypedJob[]> {
     this.#requireOpen();
     if (!Array.isArray(jobs)) throw new LtsError('INVALID_ARGUMENT', 'jobs is no array; give one, such as [...jobs]');
     if (this.#tracer === undefined) return this.#submitMany(jobs);
     return withSendSpan(this.#tracer, jobs, (trace) => this.#submitMany(jobs, trace));
   }
 
-  async #submitMany(jobs: readonly JobInput[], trace?: TraceContext): Promise<SubmittedJob[]> {
+  async #submitMany(jobs: readonly JobInput[], trace?: TraceContext): Promise<SubmittedTypedJob[]> {
     const list = new ResultList(jobs.length, this.#deps.submitter.outcomes);
     const { submitter, clock } = this.#deps;
     for (let index = 0; index < jobs.length; index++) {
@@ -245,7 +246,11 @@ export class JobClient {
         list.settle(index, refusedValue(error));
       }
     }
-    return (await list.all()).map((result, index) => withReaderOf(jobs[index], result));
+    return (await list.all()).map((result, index) => this.#runOf(jobs[index], result));
+  }
+
+  #runOf(job: JobInput | undefined, reply: SubmittedJob): SubmittedTypedJob {
+    return withReaderOf(job, withRunMethods(this, job?.node_group ?? '', reply));
   }
 
   /** Submits the committed rows of lts_submit, until the relay or the client is closed. Start one in every replica. */
@@ -434,12 +439,11 @@ export class JobClient {
       maxInFlight,
     );
     this.#receivers.add(receiver);
-    return {
-      close: async () => {
-        await receiver.close();
-        this.#receivers.delete(receiver);
-      },
+    const close = async (): Promise<void> => {
+      await receiver.close();
+      this.#receivers.delete(receiver);
     };
+    return { close, [Symbol.asyncDispose]: close };
   }
 
   /** The master of the client's group, as far as this client knows. */
@@ -452,11 +456,12 @@ export class JobClient {
    * is a member of its group while it receives results (`onResult`). A paused process may briefly still believe that it
    * is the master, so store the token with the master's writes and refuse smaller ones.
    */
-  onMaster(listener: MasterListener): { close(): void } {
+  onMaster(listener: MasterListener): Disposable & { close(): void } {
     this.#requireOpen();
     this.#masterListeners.add(listener);
     if (this.mastership.token > 0) listener(this.mastership);
-    return { close: () => void this.#masterListeners.delete(listener) };
+    const close = (): void => void this.#masterListeners.delete(listener);
+    return { close, [Symbol.dispose]: close };
   }
 
   /**
@@ -466,6 +471,11 @@ export class JobClient {
   close(): Promise<void> {
     // Deferred, so that callbacks triggered by the close find the client closed.
     return (this.#closed ??= Promise.resolve().then(() => this.#close()));
+  }
+
+  /** Like close(), for `await using`. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 
   async #close(): Promise<void> {

@@ -105,10 +105,11 @@ export class TaskTracker {
    * may briefly still believe that it is the master, so store the token with the master's writes and refuse smaller
    * ones.
    */
-  onMaster(listener: MasterListener): { close(): void } {
+  onMaster(listener: MasterListener): Disposable & { close(): void } {
     this.#masterListeners.add(listener);
     if (this.#mastership.token > 0) listener(this.#mastership);
-    return { close: () => void this.#masterListeners.delete(listener) };
+    const close = (): void => void this.#masterListeners.delete(listener);
+    return { close, [Symbol.dispose]: close };
   }
 
   /** Number of attempts that are running. */

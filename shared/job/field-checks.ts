@@ -3,6 +3,7 @@ import { LtsError } from '../errors/lts-error.ts';
 import { isEmptyValue } from '../grpc/empty-value.ts';
 import { plainJson } from '../text/plain-json.ts';
 import { parseDuration } from '../time/duration.ts';
+import { momentMs, withoutTemporal } from '../time/given-time.ts';
 
 /*
  * Protobuf coerces silently ("5" becomes 5, 1.5 becomes 1, an unknown field vanishes): values are checked before they
@@ -49,7 +50,7 @@ const wholeMilliseconds = whole(0, maxDurationMs, ' (milliseconds), or a duratio
 
 /** Checks a duration, and returns it in milliseconds. */
 export function milliseconds(value: unknown, field: string): unknown {
-  return durationMs(value) ?? wholeMilliseconds(value, field);
+  return durationMs(value) ?? wholeMilliseconds(withoutTemporal(value, field), field);
 }
 
 /** The milliseconds of a text such as "90s", or "1m30s" as Go prints it. Undefined for any other value, and beyond the maximum. */
@@ -133,12 +134,12 @@ export function params(value: unknown, field: string): unknown {
 }
 
 export function time(value: unknown, field: string): unknown {
-  const ms = value instanceof Date ? value.getTime() : value;
+  const ms = momentMs(value) ?? value;
   if (typeof ms === 'number' && Number.isSafeInteger(ms) && ms >= 0 && ms <= maxTime) return ms;
   return refuse(
     field,
     value,
-    `give milliseconds since 1970 UTC, or a Date, at most ${maxTime} (the end of the year 9999)`,
+    `give milliseconds since 1970 UTC, or a Date, Instant or ZonedDateTime, at most ${maxTime} (the end of the year 9999)`,
   );
 }
 

@@ -24,3 +24,4 @@ export type {
   NewDataPeriod,
   NewMisfirePolicy,
 } from './new-job.ts';
+export type { Moment, TemporalDuration } from '../time/given-time.ts';

@@ -3,6 +3,7 @@ import type { Job } from '../grpc/generated/lts/v1/Job.ts';
 import type { Placement } from '../grpc/generated/lts/v1/Placement.ts';
 import type { Sharding } from '../grpc/generated/lts/v1/Sharding.ts';
 import type { StreamSettings } from '../grpc/generated/lts/v1/StreamSettings.ts';
+import type { Moment, TemporalDuration } from '../time/given-time.ts';
 
 /*
  * Fields of jobs as programs write them: with short names of enums and other convenient values, which checkJob accepts.
@@ -11,8 +12,8 @@ import type { StreamSettings } from '../grpc/generated/lts/v1/StreamSettings.ts'
 /** `T`, with optional members that also accept undefined. */
 export type OrUndefined<T> = { [K in keyof T]: Record<never, never> extends Pick<T, K> ? T[K] | undefined : T[K] };
 
-/** A duration: milliseconds, or a number with one of the units ms, s, m, h and d, such as "30s". */
-export type Duration = number | string;
+/** A duration: milliseconds, a `Temporal.Duration`, or a number with one of the units ms, s, m, h and d, such as "30s". */
+export type Duration = number | string | TemporalDuration;
 
 /** Names of the members of jobs that are durations or lists of them, at any depth. */
 export const durationFields = [
@@ -33,7 +34,7 @@ export const durationFields = [
 ] as const;
 
 /** `T` with durations also as text, and with `payload_json` beside each `payload`. */
-export type AsInput<T> = T extends string | number | boolean | Uint8Array | Date | null | undefined
+export type AsInput<T> = T extends string | number | boolean | Uint8Array | Moment | null | undefined
   ? T
   : T extends readonly (infer Entry)[]
     ? AsInput<Entry>[]

@@ -11,6 +11,7 @@ import type {
   NewWorkflow,
   OrUndefined,
 } from './new-fields.ts';
+import type { Moment } from '../time/given-time.ts';
 
 export type { EnumName, NewPlacement, NewRetryPolicy } from './new-fields.ts';
 
@@ -56,9 +57,9 @@ export interface NewDataPeriod {
   /** Number of units. Default 1. */
   length?: number;
   /** Start of a fixed period, inclusive: milliseconds since 1970 UTC, or a Date. */
-  from?: number | Date;
+  from?: number | Moment;
   /** End of a fixed period, exclusive. */
-  until?: number | Date;
+  until?: number | Moment;
 }
 
 /** Options for interpreting a cron expression. */
@@ -113,7 +114,7 @@ export interface JobMembers extends Omit<Job, ConvenienceField | ConvenienceTime
   /** Data for the runner: bytes, or a string that is sent as UTF-8. Maximum 1 MiB. */
   payload?: Uint8Array | string;
   /** Earliest start: milliseconds since 1970 UTC, or a Date. */
-  trigger_time?: number | Date;
+  trigger_time?: number | Moment;
   /** Timeout of one attempt in milliseconds. 0 means no limit. */
   execution_timeout?: number;
   /** Milliseconds within which the run must begin. Later it fails without running. 0 means no limit. */
@@ -145,9 +146,9 @@ export interface JobMembers extends Omit<Job, ConvenienceField | ConvenienceTime
   /** The period whose data a run processes, such as `{ unit: 'MONTH' }` for the month before. */
   data_period?: NewDataPeriod | null;
   /** Earliest fire time of the schedule: milliseconds since 1970 UTC, or a Date. */
-  start_time?: number | Date;
+  start_time?: number | Moment;
   /** Latest fire time of the schedule: milliseconds since 1970 UTC, or a Date. */
-  end_time?: number | Date;
+  end_time?: number | Moment;
 }
 
 /**

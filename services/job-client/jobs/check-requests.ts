@@ -24,6 +24,8 @@ import type { EnumName } from '../../../shared/job/new-job.ts';
 import type { EraseJobsRequest } from '../../../shared/grpc/generated/lts/v1/EraseJobsRequest.ts';
 import { listOf as listCheck } from '../../../shared/job/field-checks.ts';
 import { nameCheck, searchText } from '../../../shared/job/names/name-rule.ts';
+import type { Duration } from '../../../shared/job/new-fields.ts';
+import type { Moment } from '../../../shared/time/given-time.ts';
 
 type FinalName = (typeof finalStates)[number];
 type StateName = (typeof runStates)[number];
@@ -45,15 +47,15 @@ export interface JobFilter extends Omit<
   /** Lists only failed runs whose failure has this state. */
   failure_state?: EnumName<'FAILURE_STATE', (typeof failureStates)[number]>;
   /** Lists only runs whose last attempt has run for at least this long: milliseconds, or a duration such as "5m". */
-  min_duration?: number | string;
+  min_duration?: Duration;
   states?: EnumName<'INSTANCE_STATE', StateName>[];
   /**
    * Start of the time range, inclusive: milliseconds since 1970 UTC, or a Date. Ended runs are compared by their end,
    * live ones by their due time.
    */
-  time_from?: number | Date;
+  time_from?: number | Moment;
   /** End of the time range, exclusive. */
-  time_before?: number | Date;
+  time_before?: number | Moment;
 }
 
 /** Selects ended jobs to run again: one by its `instance_id`, or all that match the filter. */
@@ -68,9 +70,9 @@ export interface JobRetry
   /** Final states of the jobs. Default FAILED and LOST. Required if there is neither an id nor another filter. */
   states?: EnumName<'INSTANCE_STATE', FinalName>[];
   /** The same as `time_from`, under its name in `erase`. */
-  ended_from?: number | Date;
+  ended_from?: number | Moment;
   /** The same as `time_before`. */
-  ended_before?: number | Date;
+  ended_before?: number | Moment;
   /** New payload for the jobs: bytes, or a string that is sent as UTF-8. */
   payload?: Uint8Array | string;
 }
@@ -96,9 +98,9 @@ export interface RunErasure extends Omit<EraseJobsRequest, 'states' | 'ended_fro
   /** Final states of the runs. Default: all. */
   states?: EnumName<'INSTANCE_STATE', FinalName>[];
   /** Earliest end, inclusive: milliseconds since 1970 UTC, or a Date. */
-  ended_from?: number | Date;
+  ended_from?: number | Moment;
   /** Latest end, exclusive. */
-  ended_before?: number | Date;
+  ended_before?: number | Moment;
 }
 
 function listOf(names: readonly string[]): FieldCheck {

@@ -10,6 +10,7 @@ import { resultReader, type WithResultReader } from '../../../shared/job/library
 import { parseDuration } from '../../../shared/time/duration.ts';
 import { newJobId } from '../submit/test-time.ts';
 import { type AwaitedRun, type EndWaiter, unlessAborted } from './wait-for-end.ts';
+import { withoutTemporal } from '../../../shared/time/given-time.ts';
 
 /** Options of `run` and `wait`. */
 export interface RunOptions {
@@ -65,9 +66,13 @@ export async function waitForSuccess(
   find: (signal: AbortSignal) => Promise<AwaitedRun>,
   { timeout: given, signal }: RunOptions,
 ): Promise<Instance__Output> {
-  const timeout = typeof given === 'string' ? (parseDuration(given) ?? Number(given)) : given;
+  const timeout =
+    typeof given === 'string' ? (parseDuration(given) ?? Number(given)) : withoutTemporal(given, 'timeout');
   if (timeout !== undefined && !(timeout > 0))
-    throw new LtsError('INVALID_ARGUMENT', `timeout is ${String(given)}; give milliseconds, or leave it out`);
+    throw new LtsError(
+      'INVALID_ARGUMENT',
+      `timeout is ${typeof given === 'string' ? given : timeout}; give milliseconds, or leave it out`,
+    );
   signal?.throwIfAborted();
   const ended = new AbortController();
   const sets = [deps.closed, ...(signal === undefined ? [] : [signal])].map((source) => followersOf(source).add(ended));

@@ -14,7 +14,7 @@ export type JobResult = JobResult__Output;
 export type ResultHandler = (result: JobResult) => unknown;
 
 /** A subscription to results. */
-export interface ResultSubscription {
+export interface ResultSubscription extends AsyncDisposable {
   /**
    * Stops receiving, waits for running handlers (at most 10 s) and sends their acknowledgements. Resolves when these
    * are stored, or after 3 s.

@@ -32,6 +32,7 @@ import type { BackfillScheduleResponse__Output } from '../../../shared/grpc/gene
 import { dryTrigger } from '../../../shared/rerun/dry-trigger.ts';
 import { delayOf } from '../../../shared/time/relative-time.ts';
 import { stepTimeoutMs } from '../../../shared/access/rpc-table.ts';
+import type { Moment } from '../../../shared/time/given-time.ts';
 
 /** Filter and page of `schedules.list`. */
 export interface ScheduleFilter extends Omit<ListSchedulesRequest, 'state'> {
@@ -49,7 +50,7 @@ export interface NewTrigger extends ScheduleName {
   /** Payload for this run: bytes, or a string that is sent as UTF-8. */
   payload?: Uint8Array | string;
   /** Scheduled time of the run, such as a missed one: milliseconds since 1970 UTC, or a Date. Default: now. */
-  scheduled_time?: number | Date;
+  scheduled_time?: number | Moment;
   /** The data period to run, such as 2026-12, in place of `scheduled_time`. */
   period?: string;
   /** Says that `payload` or `ext_params` select only some data of the period, so the run does not change its state. */
@@ -57,7 +58,7 @@ export interface NewTrigger extends ScheduleName {
   /** Says that they are for the whole period. A schedule that runs each period once needs this or `sample` with them. */
   whole_period?: boolean;
   /** Rejects with VERSION_CONFLICT if the schedule has a run that was created after this time. */
-  unless_run_after?: number | Date;
+  unless_run_after?: number | Moment;
   /** Returns the plan, and starts no run. */
   dry_run?: boolean;
 }
@@ -68,9 +69,9 @@ export interface NewBackfill
   /** The data periods to run, such as 2026-12 or 2026-10..2026-12, in place of the fire times. */
   period?: string;
   /** First fire time, inclusive: milliseconds since 1970 UTC, or a Date. */
-  time_from?: number | Date;
+  time_from?: number | Moment;
   /** End of the range, exclusive. Default: now. */
-  time_before?: number | Date;
+  time_before?: number | Moment;
 }
 
 type Fixed =
@@ -103,7 +104,7 @@ export type ScheduleChange = ScheduleName & {
 export interface NewPreview extends CronReading {
   cron_expression: string;
   /** First instant of the preview, inclusive: milliseconds since 1970 UTC, or a Date. Default: now. */
-  from?: number | Date;
+  from?: number | Moment;
   /** Number of fire times, 1 to 1,000. Default 10. */
   count?: number;
 }

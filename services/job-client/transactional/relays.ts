@@ -40,6 +40,7 @@ export class Relays {
       status: () => statusOf(table),
       resend: (ids) => this.#resend(table, ids),
       close: () => relay.close(),
+      [Symbol.asyncDispose]: () => relay.close(),
     };
   }
 

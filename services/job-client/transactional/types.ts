@@ -79,7 +79,7 @@ export interface OutboxStatus {
 }
 
 /** Submits the committed rows of an outbox, and deletes them. Its methods reject with the errors of `query`. */
-export interface Relay {
+export interface Relay extends AsyncDisposable {
   /**
    * Submits the rows that are committed now, without waiting for the next poll, a back-off or the lease. Resolves when
    * each is submitted, refused or postponed. Rejects with CANCELLED if the relay is closed first.

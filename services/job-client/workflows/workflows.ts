@@ -9,6 +9,7 @@ import { type CallDeps, callOwner } from '../discover/call-owner.ts';
 import { checkJobName, checkRequest, type JobName } from '../jobs/check-requests.ts';
 import { readInstance } from '../jobs/wait-for-end.ts';
 import type { Consent } from '../../../shared/errors/force-advice.ts';
+import type { Moment } from '../../../shared/time/given-time.ts';
 
 const consentFields = { force: flag, nothing_undone: flag };
 
@@ -18,7 +19,7 @@ const callTimeoutMs = 10_000;
 /** Options of `workflows.hold`. */
 export interface HoldOptions {
   /** Time at which the run goes on by itself: milliseconds since 1970 UTC, or a Date. Default: only after `release`. */
-  until?: number | Date | undefined;
+  until?: number | Moment | undefined;
 }
 
 /** Options of `workflows.approve` and `workflows.reject`. */

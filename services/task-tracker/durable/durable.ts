@@ -22,6 +22,7 @@ import { DurableAttempt } from './durable-attempt.ts';
 import type { DurableContext, StepContext, StepSettings } from './types.ts';
 import { InvalidTime, InvalidValues } from './invalid-values.ts';
 import { durableBatches } from './durable-batches.ts';
+import { momentMs } from '../../../shared/time/given-time.ts';
 
 const signalsCheck = listOf(signalNameCheck(false), maxSignals);
 
@@ -81,7 +82,8 @@ function logOf({ log }: RunnerContext, attempt: DurableAttempt): RunnerLog {
 }
 
 function timeOf({ now }: RunnerContext, when: unknown, field: string): number {
-  if (when instanceof Date && when.getTime() > 0) return when.getTime();
+  const exact = momentMs(when) ?? 0;
+  if (exact > 0) return exact;
   try {
     if (typeof when !== 'string' || !/^\d{4}-/.test(when)) return now() + delayMsOf(when, field);
     const time = /[T ]/i.test(when) && parseInstant(when);

@@ -4,9 +4,10 @@ import { keepDelay } from '../../../shared/time/relative-time.ts';
 import type { AttemptOutcome__Output } from '../../../shared/grpc/generated/lts/v1/AttemptOutcome.ts';
 import { shareClass } from '../../../shared/errors/share-class.ts';
 import { jsonText } from './json-text.ts';
+import { type Moment, momentMs, type TemporalDuration, withoutTemporal } from '../../../shared/time/given-time.ts';
 
-/** Time of a retry, or end of a sleep: a Date, milliseconds from now, or a duration such as "30s". */
-export type RetryWhen = Date | number | string;
+/** Time of a retry, or end of a sleep: an exact time, milliseconds from now, or a duration such as "30s". */
+export type RetryWhen = Moment | number | string | TemporalDuration;
 
 /** Error that a runner throws to end the job as FAILED, without a retry. */
 export class DoNotRetry extends Error {
@@ -91,19 +92,18 @@ shareClass(Outcome, 'Outcome');
 const maxDelayMs = 366 * 86_400_000;
 
 /** Returns the time for an outcome or error, at least `min`. */
-function timeOf(when: RetryWhen, holder: object, min = 0): number {
+function timeOf(given: RetryWhen, holder: object, min = 0): number {
+  const when = withoutTemporal<unknown>(given, 'the delay');
+  const exact = momentMs(when);
   if (typeof when === 'number' && when > maxDelayMs)
     throw new RangeError(`${when} is more than 366 days from now; give a time as a Date, new Date(${when})`);
   const now = systemClock.now();
-  const at =
-    when instanceof Date
-      ? when.getTime()
-      : now + (typeof when === 'number' ? when : (parseDuration(String(when)) ?? Number.NaN));
+  const at = exact ?? now + (typeof when === 'number' ? when : (parseDuration(String(when)) ?? Number.NaN));
   if (!Number.isFinite(at) || at < 0 || at > Number.MAX_SAFE_INTEGER)
     throw new RangeError(
       `${String(when)} is not a time for a retry or a sleep; give a Date, milliseconds from now, or a duration such as "30s"`,
     );
   const time = Math.max(Math.trunc(at), min);
-  if (!(when instanceof Date)) keepDelay(holder, time, time - now);
+  if (exact === undefined) keepDelay(holder, time, time - now);
   return time;
 }

@@ -7,6 +7,8 @@ import type { TraceContext } from '../../../shared/trace/trace-context.ts';
 import type { AbortReason } from '../session/messages.ts';
 import { shareClass } from '../../../shared/errors/share-class.ts';
 import type { StreamSettings__Output } from '../../../shared/grpc/generated/lts/v1/StreamSettings.ts';
+import type { Duration } from '../../../shared/job/new-fields.ts';
+import type { Moment } from '../../../shared/time/given-time.ts';
 
 /** The job that a runner gets, as it was submitted. */
 export interface RunnerJob {
@@ -61,7 +63,7 @@ interface PartMembers extends CommonFields {
   /** Name of the part, unique within the run. Adding the same name again reuses the first part. */
   name: string;
   /** Earliest start: milliseconds since 1970 UTC, or a Date. */
-  trigger_time?: number | Date;
+  trigger_time?: number | Moment;
 }
 
 /** A part to add: a job in the same group, without the fields that it inherits from its run. */
@@ -209,7 +211,7 @@ export interface RunnerContext {
    * Starts no job or step of this run's `limit_key` for a time, such as after a status 429: milliseconds, or a duration
    * such as '30s'. This attempt goes on. Rejects if the run has no key, and with `thread: true`.
    */
-  readonly restKey: (delay: number | string) => Promise<void>;
+  readonly restKey: (delay: Duration) => Promise<void>;
   /** Values of the signals that the run had when this attempt began, by name. See `Outcome.sleep`. */
   readonly signals: Readonly<Record<string, string | undefined>>;
   /** Namespace of the worker, such as "test". Empty if it has none. */

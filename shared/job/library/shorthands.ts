@@ -2,9 +2,11 @@ import { isId, timeOfId } from '../../ids.ts';
 import { type Clock, systemClock } from '../../time/clock.ts';
 import { keepDelay } from '../../time/relative-time.ts';
 import { milliseconds, refuse, type Values } from '../field-checks.ts';
+import { withoutTemporal } from '../../time/given-time.ts';
 
 /** Checks a delay. A number may come from jitter, or from a time that has just passed. */
-export function delayMsOf(delay: unknown, field: string): number {
+export function delayMsOf(given: unknown, field: string): number {
+  const delay = withoutTemporal(given, field);
   return Number(milliseconds(typeof delay === 'number' ? Math.max(Math.ceil(delay), 0) : delay, field));
 }
 
