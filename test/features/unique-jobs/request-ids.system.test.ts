@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import type { SubmittedJob } from '../../../services/job-client/job-client.ts';
 import { DoNotRetry } from '../../../services/task-tracker/index.ts';
 import { jobType } from '../../../services/task-tracker/job-type.ts';
 import { restartableScene, task } from '../../harness/played/effects.ts';
@@ -133,7 +134,8 @@ it('a declared schedule has no delay, which each deployment would count anew', a
 
 it('a record with a request_id of the application is still read and cancelled by its id', async () => {
   const { lts, client, effects } = await restartableScene();
-  const record = { ...(await client.submit({ ...task, delay: '1h' })), request_id: 'of the web request' };
+  const reply: SubmittedJob = await client.submit({ ...task, delay: '1h' });
+  const record = { ...reply, request_id: 'of the web request' };
   expect(await client.get(record)).toMatchObject({ instance_id: record.instance_id });
   await client.cancel(record);
   await lts.advance('2h');
