@@ -65,8 +65,9 @@ export async function alone<T>(connection: Connection, work: () => Promise<T>): 
 async function inTransaction<T>(connection: Connection, work: () => Promise<T>): Promise<T> {
   await connection.query('BEGIN', undefined);
   try {
-    await connection.query(`SET LOCAL lock_timeout = ${lockTimeoutMs}`, undefined);
+    // The wait for another process's migration delays no commit, so only the caller's deadline limits it.
     await connection.query('SELECT pg_advisory_xact_lock($1)', [lockKey]);
+    await connection.query(`SET LOCAL lock_timeout = ${lockTimeoutMs}`, undefined);
     const result = await work();
     await connection.query('COMMIT', undefined);
     return result;

@@ -8,6 +8,7 @@ import { idGenerator } from '../../../../shared/ids.ts';
 import { systemClock } from '../../../../shared/time/clock.ts';
 import { Connection } from '../../../../services/job-tracker/store/postgres/connections/connection.ts';
 import { dropTimePartition } from '../../../../services/job-tracker/store/postgres/retention/time-partitions.ts';
+import { eventually } from '../../../kit/eventually.ts';
 import { admit, finish, OpenStore } from '../fixture.ts';
 import { type PostgresFixture, SharedPostgres } from './fixture.ts';
 
@@ -275,4 +276,18 @@ describe('the days of the histories', () => {
     expect(await tables()).toEqual([]);
     expect(await rows('instance')).toBe(2);
   });
+});
+
+it('a tracker waits for the migration of another, also for longer than it would wait for a table', async () => {
+  const fixture = await server.fixture();
+  const migrating = new pg.Client({ connectionString: fixture.url });
+  await migrating.connect();
+  await migrating.query("SELECT pg_advisory_lock(x'6c7473'::int)");
+  const opened = fixture.connect().open();
+  const waitsLong =
+    "SELECT FROM pg_locks WHERE locktype = 'advisory' AND waitstart < clock_timestamp() - interval '2.5s'";
+  await Promise.race([opened, eventually(async () => (await fixture.sql(waitsLong)).length > 0)]);
+  await migrating.end();
+  expect(await opened).toMatchObject({ cluster: 'test' });
+  await fixture.destroy();
 });
