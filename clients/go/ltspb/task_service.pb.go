@@ -126,8 +126,8 @@ type TakeTasksRequest struct {
 	// code has dropped no longer applies.
 	TypeRules []*TypeRules `protobuf:"bytes,17,rep,name=type_rules,json=typeRules,proto3" json:"type_rules,omitempty"`
 	// Asks for short tasks ahead, beyond `max_tasks`: see `begin_within` in Task. It is the number of such tasks that
-	// wait for a slot of the caller, which may be 0. Set it only in an exchange with ends, while no other poll of the caller
-	// is open. To return a task, end it as INTERRUPTED with `not_begun`.
+	// wait for a slot of the caller, which may be 0. Set it only in an exchange with ends, while no other open poll of the
+	// caller asks for slots. To return a task, end it as INTERRUPTED with `not_begun`.
 	Held          *int32 `protobuf:"varint,18,opt,name=held,proto3,oneof" json:"held,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
