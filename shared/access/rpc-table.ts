@@ -146,6 +146,16 @@ const rows: RpcRows = {
     dryRun: 'dry_run',
     recordsItself: true,
   },
+  // Its handler checks the call for each group as one of ApplyDefinitions.
+  'ScheduleService/ApplyAll': {
+    roles: ['submit', 'operate'],
+    scope: 'none',
+    effect: 'change',
+    target: ['owner'],
+    dryRun: 'dry_run',
+    recordsItself: true,
+    route: 'gateway',
+  },
   'ScheduleService/PutSchedule': {
     ...changeRunsRow,
     roles: ['submit', 'operate'],

@@ -53,9 +53,10 @@ function checkJobBy(checks: Record<string, FieldCheck>, job: unknown, submitNode
   checkHeaders(checked);
   if (checked.need_feedback && !checked.submit_node_group && submitNodeGroup !== '')
     checked.submit_node_group = submitNodeGroup;
-  if (checked.trace_parent !== undefined && isSchedule(checked)) {
+  if ((checked.trace_parent ?? checked.baggage) !== undefined && isSchedule(checked)) {
     delete checked.trace_parent;
     delete checked.trace_state;
+    delete checked.baggage;
   }
   withBuiltInType(checked);
   checkConsistency(checked);

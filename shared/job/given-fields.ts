@@ -32,6 +32,7 @@ export const submissionFields: readonly string[] = [
   'suspended',
   'trace_parent',
   'trace_state',
+  'baggage',
 ];
 
 /**

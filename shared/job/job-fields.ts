@@ -46,7 +46,7 @@ import {
 import type { JobField, JobFieldName, JobFields } from './job-field.ts';
 import { waitCheck } from './wait.ts';
 import { shardCheck, shardingCheck } from './sharding.ts';
-import { validTraceParent, validTraceState } from '../trace/trace-context.ts';
+import { validBaggage, validTraceParent, validTraceState } from '../trace/trace-context.ts';
 import { streamCheck } from '../stream/settings.ts';
 import { olderSignalForm, olderStepForm, otherThan } from './names/older-names.ts';
 
@@ -175,6 +175,7 @@ export const jobFields: JobFields = {
   request_id: { ...inputField, check: requestIdCheck },
   trace_parent: { ...rootField, kind: 'identity', check: validTraceParent, form: 'text' },
   trace_state: { ...rootField, kind: 'identity', check: validTraceState, form: 'text' },
+  baggage: { ...rootField, kind: 'identity', check: validBaggage, form: 'text', hide: () => '' },
   repeats: { ...schedulerField, check: instanceIdCheck, form: 'text', names: (id) => ({ runs: [id] }) },
   cron_expression: { ...timetableField, check: schedule.cron_expression, form: 'text' },
   cron_dialect: { ...timetableField, check: schedule.cron_dialect, form: 'text' },

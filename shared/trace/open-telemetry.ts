@@ -1,4 +1,5 @@
 import { version } from '../version.ts';
+import { baggageEntries, baggageText } from './baggage.ts';
 import { type TraceContext, traceContextOf, traceIdOf } from './trace-context.ts';
 
 /*
@@ -32,6 +33,11 @@ export interface OpenTelemetryApi {
   ROOT_CONTEXT: object;
   createTraceState(text: string): { serialize(): string };
   context: { active(): object; with(context: object, run: () => unknown): unknown };
+  propagation: {
+    getBaggage(context: object): { getAllEntries(): [string, { value: string }][] } | undefined;
+    createBaggage(entries: Record<string, { value: string }>): object;
+    setBaggage(context: object, baggage: never): object;
+  };
   trace: {
     getTracer(name: string, version: string): ApiTracer;
     getTracerProvider(): object;
@@ -71,10 +77,10 @@ export class Span {
   readonly context: object;
   #open: ApiSpan | undefined;
 
-  constructor(span: ApiSpan, context: object) {
+  constructor(span: ApiSpan, context: object, baggage: string) {
     const { traceId, spanId, traceFlags, traceState } = span.spanContext();
     const flags = traceFlags.toString(16).padStart(2, '0');
-    this.trace = traceContextOf(`00-${traceId}-${spanId}-${flags}`, traceState?.serialize());
+    this.trace = traceContextOf(`00-${traceId}-${spanId}-${flags}`, traceState?.serialize(), baggage);
     this.context = context;
     this.#open = span;
   }
@@ -131,15 +137,19 @@ export class Tracer {
     };
     try {
       const span = this.#tracer.startSpan(group === undefined ? operation : `${operation} ${group}`, options, parent);
-      return new Span(span, this.#api.trace.setSpan(parent, span));
+      const baggage = baggageText(this.#api.propagation.getBaggage(parent)?.getAllEntries() ?? []);
+      return new Span(span, this.#api.trace.setSpan(parent, span), baggage);
     } catch {
       return undefined;
     }
   }
 
-  /** Returns an OpenTelemetry context that has only this trace, and nothing of the active context. */
-  contextOf(trace: TraceContext | undefined): object {
-    const { ROOT_CONTEXT: root } = this.#api;
+  /** Returns an OpenTelemetry context that has only this trace and baggage, and nothing of the active context. */
+  contextOf(trace: TraceContext | undefined, baggage = trace?.baggage): object {
+    const { ROOT_CONTEXT: empty, propagation } = this.#api;
+    const root = baggage
+      ? propagation.setBaggage(empty, propagation.createBaggage(baggageEntries(baggage)) as never)
+      : empty;
     return trace === undefined ? root : this.#api.trace.setSpanContext(root, this.#spanContextOf(trace));
   }
 

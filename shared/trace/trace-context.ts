@@ -4,12 +4,14 @@ import { isSchedule } from '../job/check-schedule.ts';
 export interface TraceContext {
   readonly traceparent: string;
   readonly tracestate?: string;
+  readonly baggage?: string;
 }
 
 /** The trace context as fields of a job. */
 export interface TraceFields {
   trace_parent?: string;
   trace_state?: string;
+  baggage?: string;
 }
 
 type TracedJob = TraceFields & Parameters<typeof isSchedule>[0];
@@ -19,6 +21,7 @@ export const linkState = 'lts=link';
 
 const maxLength = 512;
 const maxStateMembers = 32;
+const baggageForm = /^[\x20-\x7e]{1,8192}$/;
 const parentForm = /^[ \t]*(?!ff)([\da-f]{2})-((?!0{32})[\da-f]{32}-(?!0{16})[\da-f]{16})-([\da-f]{2})(-.*)?[ \t]*$/;
 const memberForm = /^[a-z\d][a-z\d_*/@-]{0,255}=[\x20-\x2b\x2d-\x3c\x3e-\x7e]{1,256}$/;
 
@@ -40,28 +43,43 @@ export function validTraceState(value: unknown): string | undefined {
   return isValid && members.length > 0 ? members.join() : undefined;
 }
 
+/** Returns the text of a header `baggage`, or undefined if it is empty, too long or has other characters than ASCII. */
+export function validBaggage(value: unknown): string | undefined {
+  return typeof value === 'string' && baggageForm.test(value) ? value : undefined;
+}
+
 /** Returns the valid part of a trace context. A state without a parent is void. */
-export function traceContextOf(parent: unknown, state: unknown): TraceContext | undefined {
+export function traceContextOf(parent: unknown, state: unknown, givenBaggage?: unknown): TraceContext | undefined {
   const traceparent = validTraceParent(parent);
   if (traceparent === undefined) return undefined;
   const tracestate = validTraceState(state);
-  return tracestate === undefined ? { traceparent } : { traceparent, tracestate };
+  const baggage = validBaggage(givenBaggage);
+  return { traceparent, ...(tracestate !== undefined && { tracestate }), ...(baggage !== undefined && { baggage }) };
 }
 
 /** Returns the trace context of a job. A schedule has none, because all its runs would share one endless trace. */
 export function traceOfJob(job: TracedJob): TraceContext | undefined {
-  return job.trace_parent && !isSchedule(job) ? traceContextOf(job.trace_parent, job.trace_state) : undefined;
+  return job.trace_parent && !isSchedule(job)
+    ? traceContextOf(job.trace_parent, job.trace_state, job.baggage)
+    : undefined;
 }
 
 /** Returns the fields that give a job this trace context. */
 export function traceFields(trace: TraceContext | undefined): TraceFields {
   if (trace === undefined) return {};
-  return { trace_parent: trace.traceparent, ...(trace.tracestate !== undefined && { trace_state: trace.tracestate }) };
+  const { traceparent, tracestate, baggage } = trace;
+  return {
+    trace_parent: traceparent,
+    ...(tracestate !== undefined && { trace_state: tracestate }),
+    ...(baggage !== undefined && { baggage }),
+  };
 }
 
-/** Puts the job into the trace of its submitter and returns it. A schedule, or a job with its own trace, stays as it is. */
+/** Gives the job the trace and baggage of its submitter, unless it has its own or is a schedule, and returns it. */
 export function joinTrace<T extends TracedJob>(job: T, trace: TraceContext | undefined): T {
-  if (trace === undefined || job.trace_parent || isSchedule(job)) return job;
+  if (trace === undefined || isSchedule(job)) return job;
+  if (trace.baggage !== undefined) job.baggage ??= trace.baggage;
+  if (job.trace_parent) return job;
   return Object.assign(job, { trace_parent: trace.traceparent, trace_state: trace.tracestate });
 }
 
@@ -72,10 +90,11 @@ export function traceIdOf({ traceparent }: TraceContext): string {
 
 /**
  * Returns the headers that pass a trace on. None if the job sets its own `traceparent`, to which our state would not
- * belong.
+ * belong. The baggage stays behind, because the receiver may be a stranger's server.
  *
  * @param own headers, metadata or variables that the job sets
  */
 export function traceHeaders(trace: TraceContext | undefined, own: object): Record<string, string> {
-  return Object.keys(own).some((name) => name.toLowerCase() === 'traceparent') ? {} : { ...trace };
+  const { baggage: _baggage, ...headers } = trace ?? {};
+  return Object.keys(own).some((name) => name.toLowerCase() === 'traceparent') ? {} : headers;
 }

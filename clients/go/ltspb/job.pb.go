@@ -1051,6 +1051,9 @@ type Job struct {
 	// W3C tracestate that goes with trace_parent, up to 512 characters. An invalid value is dropped. With "lts=link",
 	// each attempt starts a new trace that links to trace_parent.
 	TraceState string `protobuf:"bytes,1004,opt,name=trace_state,json=traceState,proto3" json:"trace_state,omitempty"`
+	// W3C baggage of the submitter, as the text of its header, up to 8,192 characters. Attempts, steps, shards, parts,
+	// handlers and reruns get it. An invalid value is dropped, and so is that of a schedule.
+	Baggage string `protobuf:"bytes,1015,opt,name=baggage,proto3" json:"baggage,omitempty"`
 	// Output only. The time that a run of a schedule stands for, if that is not its scheduled time: the one before a
 	// calendar's shift. Its period and those of its followers follow from it. Milliseconds since 1970 UTC.
 	NominalTime int64 `protobuf:"varint,1005,opt,name=nominal_time,json=nominalTime,proto3" json:"nominal_time,omitempty"`
@@ -1560,6 +1563,13 @@ func (x *Job) GetTraceParent() string {
 func (x *Job) GetTraceState() string {
 	if x != nil {
 		return x.TraceState
+	}
+	return ""
+}
+
+func (x *Job) GetBaggage() string {
+	if x != nil {
+		return x.Baggage
 	}
 	return ""
 }
@@ -3875,7 +3885,7 @@ var File_ltspb_job_proto protoreflect.FileDescriptor
 
 const file_ltspb_job_proto_rawDesc = "" +
 	"\n" +
-	"\x0fltspb/job.proto\x12\x05ltspb\"\xc8\x18\n" +
+	"\x0fltspb/job.proto\x12\x05ltspb\"\xe3\x18\n" +
 	"\x03Job\x12\x17\n" +
 	"\atask_id\x18\x01 \x01(\tR\x06taskId\x12\x1d\n" +
 	"\n" +
@@ -3954,7 +3964,8 @@ const file_ltspb_job_proto_rawDesc = "" +
 	"\vdescription\x18\xea\a \x01(\tR\vdescription\x12\"\n" +
 	"\ftrace_parent\x18\xeb\a \x01(\tR\vtraceParent\x12 \n" +
 	"\vtrace_state\x18\xec\a \x01(\tR\n" +
-	"traceState\x12\"\n" +
+	"traceState\x12\x19\n" +
+	"\abaggage\x18\xf7\a \x01(\tR\abaggage\x12\"\n" +
 	"\fnominal_time\x18\xed\a \x01(\x03R\vnominalTime\x12#\n" +
 	"\x03pin\x18\xee\a \x01(\v2\x10.ltspb.WorkerPinR\x03pin\x12\x17\n" +
 	"\x06sample\x18\xf4\a \x01(\bR\x06sample\x12.\n" +

@@ -23,6 +23,7 @@ import { callOwner } from '../discover/call-owner.ts';
 import { EndWaiter, readInstance } from '../jobs/wait-for-end.ts';
 import { newJobId } from '../submit/test-time.ts';
 import { AccessSync } from './access-sync.ts';
+import { addApplyAll } from './apply-all.ts';
 import { failStoreService } from './fail-store-service.ts';
 import { FeedbackRelays } from './feedback-relay.ts';
 import { addForwarded, type ForwardDeps } from './forward.ts';
@@ -59,9 +60,10 @@ export function serve(
   };
   const revokedPath = join(config.dataDir, `revoked-${config.cluster}-${config.nodeId ?? config.listen.port}.json`);
   const sync = new AccessSync(deps, tokens, new RevocationFile(revokedPath), log);
+  const guard = new GroupGuard(groupAt(deps));
   const handlers = createHandlers(log, {
     authorize: tokens && exceptPlainText(sync.authorize),
-    guard: new GroupGuard(groupAt(deps)),
+    guard,
     shortRequests: shortRequestDeps(deps),
     observe: sync.observe,
     handling: sync.count,
@@ -76,11 +78,8 @@ export function serve(
   server.addService(Object.fromEntries(ownMethods), own);
   const watches = addWatches(server, handlers, relays, deps, log);
   addForwarded(server, handlers, deps, accepting);
-  if (deps.unsentJobs !== undefined)
-    server.addService(
-      contract.FailStoreService.service,
-      failStoreService(handlers, deps.unsentJobs.store, () => deps.wakeDrain()),
-    );
+  addApplyAll(server, handlers, guard, deps);
+  addFailStore(server, handlers, deps);
   const replicaAccess = accessFor(config.trackers.map(formatAddress));
   const workers = new RelayedWorkers({
     router: deps.router,
@@ -104,6 +103,12 @@ export function serve(
       await Promise.all([relays.leaveAll(), sync.close()]);
     },
   };
+}
+
+function addFailStore(server: Pick<Server, 'addService'>, handlers: Handlers, deps: ClientDeps): void {
+  if (deps.unsentJobs === undefined) return;
+  const service = failStoreService(handlers, deps.unsentJobs.store, () => deps.wakeDrain());
+  server.addService(contract.FailStoreService.service, service);
 }
 
 function shortRequestDeps(deps: ClientDeps): ShortRequestDeps {

@@ -78,7 +78,7 @@ type Named = Pick<DeleteScheduleRequest__Output, 'node_group' | 'task_id'>;
 /** Serves ScheduleService. The owner of a group changes its schedules; any owner lists them from the store. */
 export function scheduleService(handlers: Handlers, deps: ScheduleDeps): Record<string, UntypedHandleCall> {
   const { schedules, calendars, store, ownership, clock } = deps;
-  return unaryHandlers<'ScheduleService'>(handlers, {
+  return unaryHandlers<'ScheduleService', 'ApplyAll'>(handlers, {
     ...periodHandlers(deps),
     GetSchedule: (request) => showSchedule(deps, request),
     ListSchedules: async (request) => {

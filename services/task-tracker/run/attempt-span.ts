@@ -13,7 +13,7 @@ export function startAttemptSpan(run: Run, tracer: Tracer): void {
   run.span = tracer.start({
     operation: 'process',
     group: job.nodeGroup,
-    parent: tracer.contextOf(isLink ? undefined : trace),
+    parent: tracer.contextOf(isLink ? undefined : trace, job.fields.baggage),
     link: isLink ? run.trace : trace,
     attributes: {
       'messaging.message.id': facts.instanceId,

@@ -6,7 +6,7 @@ import type { HookMark } from '../../../shared/shards/hook-mark.ts';
 import type { RunFeed } from '../feed/run-feed.ts';
 import type { Checkpoints } from './checkpoints.ts';
 import type { Span } from '../../../shared/trace/open-telemetry.ts';
-import { linkState, type TraceContext, traceOfJob } from '../../../shared/trace/trace-context.ts';
+import { linkState, type TraceContext, traceContextOf, traceOfJob } from '../../../shared/trace/trace-context.ts';
 import type { EndDetails } from '../report/ended-batch.ts';
 import type { RunParts } from '../parts/run-parts.ts';
 import type { AbortReason } from '../session/messages.ts';
@@ -107,7 +107,7 @@ export class Run {
   /** The trace context for all that the attempt starts: that of its span, or else that of its job. */
   get trace(): TraceContext | undefined {
     const trace = this.span?.trace ?? this.facts.trace ?? traceOfJob(this.job.fields);
-    return trace?.tracestate === linkState ? { traceparent: trace.traceparent } : trace;
+    return trace?.tracestate === linkState ? traceContextOf(trace.traceparent, undefined, trace.baggage) : trace;
   }
 
   get jobBytes(): Uint8Array {

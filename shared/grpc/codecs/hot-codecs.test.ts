@@ -49,6 +49,7 @@ const job = fc.record(
     instance_id: word,
     trace_parent: word,
     trace_state: word,
+    baggage: word,
   },
   { requiredKeys: [] },
 ) as fc.Arbitrary<object>;

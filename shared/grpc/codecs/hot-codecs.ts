@@ -39,6 +39,7 @@ const plainJobFields: ReadonlySet<string> = new Set([
   'trace_parent',
   'trace_state',
   'whole_payload',
+  'baggage',
 ]);
 
 /** Returns the bytes of a job, or undefined if protobufjs must write it. */
@@ -64,6 +65,7 @@ function writeJob(w: WireWriter, job: Job): void {
   w.text(1003, job.trace_parent);
   w.text(1004, job.trace_state);
   w.bool(1014, job.whole_payload);
+  w.text(1015, job.baggage);
 }
 
 /** Sets the fields that the bytes have. Returns undefined if protobufjs must read them. */
@@ -87,6 +89,7 @@ export function decodePlainJob(bytes: Buffer, job: Job__Output): Job__Output | u
     if (r.has(1003)) job.trace_parent = r.text(1003);
     if (r.has(1004)) job.trace_state = r.text(1004);
     if (r.has(1014)) job.whole_payload = r.bool(1014);
+    if (r.has(1015)) job.baggage = r.text(1015);
     if (r.has(33)) job.parent = r.message(33, readParent);
     return job;
   });

@@ -199,7 +199,7 @@ const repeatsField = 36;
 const knownResultField = 37;
 const rerunField = 39;
 const suspendedField = 44;
-const traceFieldNumbers = [1003, 1004];
+const traceFieldNumbers = [1003, 1004, 1015];
 
 /** The bytes of the same job without `suspended`, with all fields that this version does not know. */
 export function withoutSuspended(bytes: Buffer): Buffer {
@@ -207,7 +207,7 @@ export function withoutSuspended(bytes: Buffer): Buffer {
 }
 
 /** The bytes of the same job with these trace fields in place of its own. */
-export function withTraceFields(bytes: Buffer, fields: Pick<Job, 'trace_parent' | 'trace_state'>): Buffer {
+export function withTraceFields(bytes: Buffer, fields: Pick<Job, 'trace_parent' | 'trace_state' | 'baggage'>): Buffer {
   return Buffer.concat([...withoutFields(bytes, traceFieldNumbers), encodeJob(fields)]);
 }
 

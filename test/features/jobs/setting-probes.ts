@@ -97,4 +97,5 @@ export const names: readonly JobFieldName[] = [
   'instance_id',
   'trace_parent',
   'trace_state',
+  'baggage',
 ];

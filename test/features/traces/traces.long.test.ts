@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as tracing from '@opentelemetry/api';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { JobClient, type NewJob, newId } from '../../../services/job-client/index.ts';
+import { type Instance, JobClient, type NewJob, newId } from '../../../services/job-client/index.ts';
 import { type Runners, TaskTracker } from '../../../services/task-tracker/index.ts';
 import { group, otherGroup, stateOf, Suite, type Work } from '../../harness/one-process/suite.ts';
 import { type EchoServers, echoMethod, startEchoServers } from '../../kit/echo-servers.ts';
@@ -26,6 +26,8 @@ const runners: Runners = {
   },
   flaky: ({ attempt }) => (attempt === 1 ? Promise.reject(new Error('no stock\nprivate')) : undefined),
   map: ({ addParts }) => addParts([{ name: 'part' }]),
+  tenant: () => tracing.propagation.getActiveBaggage()?.getEntry('tenant')?.value,
+  calls: ({ runPart }) => runPart({ name: 'inner', type: 'tenant', as_job: true }),
   hangs: () => new Promise(() => undefined),
   blocks: () => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200),
 };
@@ -104,6 +106,23 @@ const contextIn = (result: string): (string | undefined)[] =>
   ['traceparent', 'tracestate'].map((name) => new RegExp(`${name}\\\\?":\\\\?"([^"\\\\]*)`).exec(result)?.[1]);
 
 describe('with an SDK', () => {
+  it('the baggage of a request reaches its job and the parts of that, but not the next job or a call', async () => {
+    const tenant = '客户 a,b=c;d';
+    const baggage = tracing.propagation.createBaggage({ tenant: { value: tenant } });
+    const run = (task: string, work: Work): Promise<Instance> =>
+      tracing.context.with(tracing.propagation.setBaggage(tracing.context.active(), baggage), () =>
+        client.run(jobOf(task, work)),
+      );
+    expect(await run('with-tenant', { type: 'tenant' })).toMatchObject({
+      message: tenant,
+      job: { baggage: 'tenant=%E5%AE%A2%E6%88%B7%20a%2Cb%3Dc%3Bd' },
+    });
+    expect((await run('with-part', { type: 'calls' })).message).toBe(tenant);
+    expect((await client.run(jobOf('without-tenant', { type: 'tenant' }))).message).toBe('');
+    const { message: echoed } = await run('to-stranger', { web_call: { url: `http://${echo.web}/200` } });
+    expect([echoed.includes('traceparent'), echoed.includes('baggage')]).toEqual([true, false]);
+  });
+
   it('one trace leads from the request into the runner', async () => {
     const id = await request(() => client.run(jobOf('order')));
     expect((await pathsOf(id, 4)).at(-1)).toBe('request > send shop > process shop > in order');

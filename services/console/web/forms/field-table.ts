@@ -310,6 +310,7 @@ export const leftOut: Readonly<Record<string, string>> = {
   replace_on_exist: 'a form never replaces a job of the same name',
   trace_parent: 'belongs to the trace of a program',
   trace_state: 'belongs to the trace of a program',
+  baggage: 'belongs to the trace of a program',
   parent: 'the scheduler writes it',
   nominal_time: 'the scheduler writes it',
   sample: 'the scheduler writes it',

@@ -65,6 +65,7 @@ export function checkedSchedules(nodeGroup: string, jobs: readonly Job__Output[]
       warn_other_type: false,
       trace_parent: '',
       trace_state: '',
+      baggage: '',
     });
     refuseSchedulerFields(readJob(bytes));
     return decodeJob(bytes);

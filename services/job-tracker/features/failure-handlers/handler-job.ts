@@ -94,11 +94,11 @@ export async function admitHandler(
     ...(handler.type === '*' && { undoes: false }),
     ...(typeof handler.undoes === 'boolean' && { undoes: handler.undoes }),
   };
-  const { payload, whole_payload, content_type, ext_params, trace_parent, trace_state, limit_key } = job;
+  const { payload, whole_payload, content_type, ext_params, trace_parent, trace_state, baggage, limit_key } = job;
   const inputs = { [failureInput]: await withStepResults(store, { id: run.id, runState }, facts) };
   const taskId = `${isCancelled(run.state) ? cleanUpPrefix : 'failure:'}${run.id}`;
   const name = { instance_id: id, task_id: taskId, node_group: run.nodeGroup, type: handler.handler_type };
-  const content = { payload, whole_payload, content_type, ext_params, inputs, trace_parent, trace_state };
+  const content = { payload, whole_payload, content_type, ext_params, inputs, trace_parent, trace_state, baggage };
   const [result = {}] = await admission.submit(
     [encodeJob({ ...name, ...content, limit_key, ...(rulesIn(handler) as JobRules) })],
     false,

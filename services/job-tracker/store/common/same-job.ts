@@ -43,6 +43,7 @@ function contentOf(bytes: Buffer, ignoresKeys = false): { task_id: string; paren
     root_run: _root,
     trace_parent: _trace,
     trace_state: _state,
+    baggage: _baggage,
     original_task_id: _original,
     parent,
     ...content

@@ -44,6 +44,11 @@ const effective: Partial<Record<MethodName, object>> = {
   'TaskService/LeaveGroup': { node_id: `${marker}-node`, gone: true },
   'ScheduleService/UpdateSchedule': { job: { ext_params: { day: 'chosen' } } },
   'ScheduleService/ApplyDefinitions': { owner: 'app', revision: 2 },
+  'ScheduleService/ApplyAll': {
+    owner: 'app',
+    revision: 2,
+    jobs: [{ task_id: 'all', node_group: foreign, cron_expression: '0 0 1 1 *' }],
+  },
   'ScheduleService/PutSchedule': { job: { task_id: 'put', node_group: foreign, cron_expression: '0 0 1 1 *' } },
   'ScheduleService/ListAppliedGroups': { owner: 'app' },
   'ScheduleService/BackfillSchedule': { time_from: Date.now() - 370 * 86_400_000 },

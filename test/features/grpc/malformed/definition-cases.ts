@@ -25,6 +25,16 @@ export const definitionRpcs: Record<string, RequestRpc> = {
       }),
     ],
   },
+  'ScheduleService/ApplyAll': {
+    type: 'ApplyAllRequest',
+    valid: () => ({ owner: 'app', dry_run: true }),
+    cases: [
+      refused('nothing', {}, /owner is ""/),
+      refused('the revision 0', { owner: 'app', revision: 0 }, /revision is 0/),
+      refused('a job without a group', { owner: 'app', jobs: [{ ...job, node_group: '' }] }, /node_group is ""/),
+      refused('a job twice', { owner: 'app', jobs: [job, job] }, /has it twice/),
+    ],
+  },
   'ScheduleService/PutSchedule': {
     type: 'PutScheduleRequest',
     valid: () => ({ node_group: 'declared', job: { ...job, task_id: 'put' } }),
