@@ -53,6 +53,7 @@ export type {
   RelayOptions,
   SubmitRow,
   SubmitRowOptions,
+  Transaction,
 } from './transactional/types.ts';
 export type {
   Duration,

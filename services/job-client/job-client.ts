@@ -65,7 +65,9 @@ import { fromValues } from './submit/pending-job.ts';
 import { refusedValue, ResultList } from './submit/submitter.ts';
 import { atTestTime } from './submit/test-time.ts';
 import { withSendSpan } from './submit/send-span.ts';
-import type { Relay, RelayOptions } from './transactional/types.ts';
+import { insertRow } from './transactional/insert-row.ts';
+import { preparedRow } from './transactional/outbox-row.ts';
+import type { Relay, RelayOptions, Transaction } from './transactional/types.ts';
 import { Workflows } from './workflows/workflows.ts';
 import { sendBatch } from './submit/send-batch.ts';
 
@@ -191,7 +193,16 @@ export class JobClient {
    */
   submit<Result>(job: TypedJob<Result>): Promise<SubmittedTypedJob<Result>>;
   submit(job: JobInput): Promise<SubmittedTypedJob>;
-  submit(job: JobInput): Promise<SubmittedTypedJob> {
+  /**
+   * Inserts the job into the table `lts_submit` in your transaction, so that it exists if and only if that commits. It needs a
+   * relay. An invalid job throws at once, so that it also ends a transaction whose function is not async. Await the run's
+   * result only after the commit. The outcome is STORED_LOCALLY.
+   */
+  submit<Result>(job: TypedJob<Result>, options: { db: Transaction }): Promise<SubmittedTypedJob<Result>>;
+  submit(job: JobInput, options: { db: Transaction }): Promise<SubmittedTypedJob>;
+  submit(job: JobInput, options?: { db: Transaction }): Promise<SubmittedTypedJob> {
+    // Array.map passes an index.
+    if (typeof options === 'object') return this.#submitInTransaction(job, options.db);
     if (this.#tracer === undefined) return this.#submit(job);
     return withSendSpan(this.#tracer, [job], (trace) => this.#submit(job, trace));
   }
@@ -204,6 +215,11 @@ export class JobClient {
     this.#deps.submitter.submit(pending);
     const [result] = (await list.all()) as [SubmittedJob];
     return this.#runOf(job, requireAccepted(result, ` (instance_id ${pending.instanceId})`));
+  }
+
+  #submitInTransaction(job: JobInput, db: Transaction): Promise<SubmittedTypedJob> {
+    const { row, reply } = preparedRow(job, this.#namespace, this.#tracer, this.#nodeGroup);
+    return Promise.resolve(insertRow(db, row)).then(() => this.#runOf(job, reply));
   }
 
   /** A start bypasses the FailStore, because its message cannot wait there. */

@@ -89,6 +89,8 @@ export interface JobType<Input, Output = Input> {
   step(payload?: Input, options?: StepJobOptions): NewStepJob;
   /** Makes a part for `runPart` or `runParts`, which has the group, key and retries of this type. The name is unique within its run. */
   part(name: string, payload: Input, options?: StepJobOptions): JobPart;
+  /** Reads the payload of a run from `get`, or from `list` with `with_jobs`. Throws INVALID_ARGUMENT if it does not fit. */
+  payload(run: ListedRun): Output;
   /** Makes the runners of this type, to spread into others. Their worker declares its rules and limits. A payload that no worker can read ends FAILED without a retry. */
   runner(run: (payload: Output, context: RunnerContext) => unknown): Record<string, Runner>;
   /** Makes the runners for jobs of this type that have failed for good. A worker that has them beside those of `runner` announces them. */
@@ -119,6 +121,7 @@ export interface JobTypeWithResult<Input, Output, Returned, Result> extends JobT
   result(run: EndedRun | EndedPart): Result;
 }
 
+type ListedRun = { job: { type: string; payload: Uint8Array } | null; job_incomplete: boolean };
 type EndedRun = { state: string; message: string };
 type EndedPart = Pick<PartResult, 'name' | 'succeeded' | 'result'>;
 
@@ -176,6 +179,7 @@ export function jobType(definition: Definition): JobType<unknown> {
       const fields = namingPart(name, () => fieldsOf(definition, payloads, payload, false));
       return { ...stepJobOf({ ...defaults, ...fields, type }, options), name, as_job: true, ...readsResult };
     },
+    payload: (run) => readPayload(payloads, run),
     runner: (run) => ({ [type]: marked(typedRunner(reader, results, run), { rules }) }),
     ...handlersOf(type, reader, marked),
     failureHandler: failureHandlerOf(type, defaults),
@@ -284,6 +288,16 @@ function stepJobOf(fields: Values & { type: string }, options: object): NewStepJ
 /** Returns the defaults of a type for a job with these options. One that is at-most-once by itself gets no retries. */
 function defaultsFor<Defaults extends object>({ on_worker_loss: loss }: JobOptions, defaults: Defaults): Defaults {
   return String(loss).endsWith('FAIL') ? { ...defaults, max_retry_times: undefined } : defaults;
+}
+
+function readPayload(checker: Checker<unknown>, { job, job_incomplete: isIncomplete }: ListedRun): unknown {
+  if (job === null || isIncomplete)
+    throw new LtsError(
+      'INVALID_ARGUMENT',
+      'the run has no payload; list with with_jobs, as a caller who may see payloads',
+    );
+  if (job.type !== checker.type) refuse('type', job.type, `only a run of ${checker.type} has its payload`);
+  return checker.read(new TextDecoder().decode(job.payload));
 }
 
 function readResult(checker: Checker<unknown>, ended: EndedRun | EndedPart): unknown {

@@ -2,6 +2,7 @@ import { unknownOptions } from '../../../shared/config/unknown-options.ts';
 import { LtsError, toLtsError } from '../../../shared/errors/lts-error.ts';
 import { encodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
 import type { Job } from '../../../shared/grpc/generated/lts/v1/Job.ts';
+import type { SubmitResult__Output } from '../../../shared/grpc/generated/lts/v1/SubmitResult.ts';
 import { newId } from '../../../shared/ids.ts';
 import { checkJob } from '../../../shared/job/check-job.ts';
 import { refuse } from '../../../shared/job/field-checks.ts';
@@ -13,6 +14,7 @@ import { joinTrace, type TraceContext } from '../../../shared/trace/trace-contex
 import { submitSchema } from '../relay/submit-sql.ts';
 import { startSendSpan } from '../submit/send-span.ts';
 import { atTestTime, rowClock } from '../submit/test-time.ts';
+import { localResult } from '../unsent/unsent-jobs.ts';
 import type { SubmitRow, SubmitRowOptions } from './types.ts';
 
 /** A larger job would fit into no call, and hold up its group forever. */
@@ -35,11 +37,27 @@ export function outboxRow(job: JobInput, options: SubmitRowOptions = {}): Submit
   const unknown = unknownOptions(options, ['namespace', 'tracing']);
   const problems = [...unknown, ...tracingProblems(tracing), ...namespaceProblems(namespace)];
   if (problems.length > 0) throw new LtsError('INVALID_ARGUMENT', problems.join('\n'));
-  const span = tracing && startSendSpan(new Tracer(tracing), [job]);
+  return preparedRow(job, namespace, tracing && new Tracer(tracing)).row;
+}
+
+/** Checks a job, and returns its row and the reply to its submit. Throws INVALID_ARGUMENT. */
+export function preparedRow(
+  job: JobInput,
+  namespace: string,
+  tracer?: Tracer,
+  submitNodeGroup = '',
+): { row: SubmitRow; reply: SubmitResult__Output } {
+  const span = tracer && startSendSpan(tracer, [job]);
   try {
-    const checked = checkedJob(job, namespace, span?.trace);
+    const checked = checkedJob(job, namespace, span?.trace, submitNodeGroup);
     span?.end({ 'messaging.message.id': checked.instance_id });
-    return { node_group: checked.node_group ?? '', job: jobText(checked) };
+    const { instance_id = '', node_group = '', request_id } = checked;
+    const reply = localResult({ instance_id, outcome: 'SUBMIT_OUTCOME_STORED_LOCALLY' });
+    // The id is provisional if an earlier job has the same request id.
+    return {
+      row: { node_group, job: jobText(checked) },
+      reply: { ...reply, ...(request_id && { request_id, node_group }) },
+    };
   } catch (error) {
     const { reason, message } = toLtsError(error);
     span?.end({}, { type: reason, message });
@@ -47,8 +65,8 @@ export function outboxRow(job: JobInput, options: SubmitRowOptions = {}): Submit
   }
 }
 
-function checkedJob(job: JobInput, namespace: string, trace: TraceContext | undefined): Job {
-  const checked = joinTrace(jobInNamespace(namespace, checkJob(atTestTime(job, rowClock()))), trace);
+function checkedJob(job: JobInput, namespace: string, trace: TraceContext | undefined, submitNodeGroup: string): Job {
+  const checked = joinTrace(jobInNamespace(namespace, checkJob(atTestTime(job, rowClock()), submitNodeGroup)), trace);
   checked.instance_id ||= newId();
   const { length } = encodeJob(checked);
   if (length > maxJobBytes) refuse('the job', `${length} bytes long`, 'at most 4 MiB');

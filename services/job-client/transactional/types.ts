@@ -16,6 +16,17 @@ export interface SubmitRow {
   job: string;
 }
 
+/**
+ * An open transaction: a client of `pg`, a connection of `mysql2/promise`, a database of `better-sqlite3` or `node:sqlite`,
+ * a transaction of Prisma, or a function that inserts the row in one.
+ */
+export type Transaction =
+  | { escapeLiteral: unknown; query(sql: string, values: string[]): Promise<unknown> }
+  | { beginTransaction: unknown; unprepare: unknown; execute(sql: string, values: string[]): Promise<unknown> }
+  | { exec: unknown; prepare(sql: string): { run(...values: string[]): unknown } }
+  | { $executeRaw(sql: TemplateStringsArray, ...values: string[]): PromiseLike<unknown> }
+  | ((row: SubmitRow) => unknown);
+
 /** Options of `client.relay`. */
 export interface RelayOptions {
   /** Database of the application. */

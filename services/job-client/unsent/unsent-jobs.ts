@@ -238,6 +238,6 @@ function stored(job: PendingJob): SubmitResult__Output {
 }
 
 /** Creates a result that comes from no tracker. It has all fields, like a tracker's result. */
-function localResult(result: Partial<SubmitResult__Output>): SubmitResult__Output {
+export function localResult(result: Partial<SubmitResult__Output>): SubmitResult__Output {
   return Object.assign(newSubmitResult(), result);
 }

@@ -3,6 +3,7 @@ import { LtsError, messageOf } from '../../../shared/errors/lts-error.ts';
 import { withDeadline } from '../../../shared/time/deadline.ts';
 import { originKey } from '../typed/idle-runners.ts';
 import { completed } from './lazy-result.ts';
+import { reportingErrors } from './report-errors.ts';
 import type { EndedParts, Runner, RunnerContext, Runners, RunnerWithOptions } from './runner.ts';
 
 /**
@@ -28,6 +29,8 @@ export type StepErrorHook = (error: unknown, failed: FailedTry, context: RunnerC
 export interface Hooks {
   /** Code around each attempt, and around `before` and `after` of shards. The first one is outermost. */
   around?: readonly AroundHook[] | undefined;
+  /** Called with the error of each attempt that fails or times out, but not for a sleep, a `RetryLater` with a retry left, a cancel or a shutdown. It is not awaited. */
+  onError?: ((error: unknown, context: RunnerContext) => unknown) | undefined;
   /** Called for each failed try of a durable step, also for a timeout. `around` sees only the end of an attempt. */
   onStepError?: StepErrorHook | undefined;
   /** Has no effect: durable runners run inside any hook. */
@@ -57,14 +60,15 @@ export function withHooks(runners: Runner, hooks: Hooks): Runner;
 export function withHooks(runners: Exclude<Runners, Runner>, hooks: Hooks): Exclude<Runners, Runner>;
 export function withHooks(runners: Runners, hooks: Hooks): Runners;
 export function withHooks(runners: Runners, hooks: Hooks): Runners {
-  const { around = [], onStepError, start, stop } = hooks;
-  const problems = unknownOptions(hooks, ['around', 'onStepError', 'allowDurable', 'start', 'stop']);
+  const { around: given = [], onError, onStepError, start, stop } = hooks;
+  const problems = unknownOptions(hooks, ['around', 'onError', 'onStepError', 'allowDurable', 'start', 'stop']);
   if (
-    !Array.isArray(around) ||
-    [...around, onStepError, start, stop].some((each) => !['function', 'undefined'].includes(typeof each))
+    !Array.isArray(given) ||
+    [...given, onError, onStepError, start, stop].some((each) => !['function', 'undefined'].includes(typeof each))
   )
-    problems.push('give a list of functions as around, and functions as onStepError, start and stop');
+    problems.push('give a list of functions as around, and functions as onError, onStepError, start and stop');
   if (problems.length > 0) throw new LtsError('CONFIG_INVALID', `hooks: ${problems.join('; ')}`);
+  const around: readonly AroundHook[] = onError ? [reportingErrors(onError), ...given] : given;
   const wrap = <More extends [] | [EndedParts]>(run: (context: RunnerContext, ...more: More) => unknown): typeof run =>
     // The check of the runners names an entry that is no function.
     (around.length === 0 && !onStepError) || typeof run !== 'function'

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from 'vit
 import { Scheduler } from '../../../services/embedded/index.ts';
 import { packageRoot } from '../../../shared/package-root.ts';
 import { eventually } from '../../kit/eventually.ts';
+import { lastingPort } from '../../kit/ports.ts';
 import { lts } from '../../kit/lts.ts';
 import { openDatabase, type OutboxDatabase } from '../../kit/outbox-database.ts';
 import { type Postgres, startPostgres } from '../../kit/postgres.ts';
@@ -67,7 +68,10 @@ it('Drizzle creates the table lts_submit as the command does, and both ORMs inse
     ...types,
     'submit.mts',
   ]);
-  await app.run([process.execPath, 'submit.mjs'], { DATABASE_URL: postgres.url });
+  await app.run([process.execPath, 'submit.mjs'], {
+    DATABASE_URL: postgres.url,
+    GATEWAY: `127.0.0.1:${await lastingPort()}`,
+  });
   const mailed: string[] = [];
   const scheduler = await Scheduler.start({
     dataDir: join(app.folder, 'data'),
@@ -75,6 +79,6 @@ it('Drizzle creates the table lts_submit as the command does, and both ORMs inse
     settings: { outbox: postgres.url },
   });
   onTestFinished(() => scheduler.drain());
-  await eventually(async () => mailed.length >= 2 && (await db.query('SELECT FROM lts_submit', [])).length === 0);
-  expect(mailed.toSorted()).toEqual(['drizzle committed', 'prisma committed']);
+  await eventually(async () => mailed.length >= 3 && (await db.query('SELECT FROM lts_submit', [])).length === 0);
+  expect(mailed.toSorted()).toEqual(['drizzle committed', 'prisma committed', 'prisma row']);
 });

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import Sqlite from 'better-sqlite3';
 import { createConnection } from 'mysql2/promise';
 import pg from 'pg';
+import type { Transaction } from '../../../services/job-client/index.ts';
 import { lts } from '../../kit/lts.ts';
 import { startMysql } from '../../kit/mysql.ts';
 import { startPostgres } from '../../kit/postgres.ts';
@@ -13,6 +14,7 @@ export type DatabaseKind = 'sqlite' | 'postgres' | 'mariadb' | 'mysql';
 
 /** One connection. */
 export interface Session {
+  driver: Transaction;
   /** Runs one statement, with `?` for each value. */
   run<Row = Record<string, unknown>>(sql: string, ...values: string[]): Promise<Row[]>;
   /** Runs several statements without values. */
@@ -62,6 +64,7 @@ export async function openSession(url: string): Promise<Session> {
   const connection = await createConnection({ uri: url, multipleStatements: true, jsonStrings: true });
   connection.on('error', () => undefined);
   return {
+    driver: connection,
     run: async (sql, ...values) => (await connection.query(sql, values))[0] as never,
     script: (sql) => connection.query(sql),
     close: async () => connection.destroy(),
@@ -73,6 +76,7 @@ async function openPostgres(connectionString: string): Promise<Session> {
   client.on('error', () => undefined);
   await client.connect();
   return {
+    driver: client,
     async run(sql, ...values) {
       let index = 0;
       return (
@@ -91,6 +95,7 @@ async function openPostgres(connectionString: string): Promise<Session> {
 function openSqlite(file: string): Session {
   const db = new Sqlite(file, { timeout: 120_000 });
   return {
+    driver: db,
     async run(sql, ...values) {
       const statement = db.prepare(sql === 'BEGIN' ? 'BEGIN IMMEDIATE' : sql);
       if (statement.reader) return statement.all(values) as never;

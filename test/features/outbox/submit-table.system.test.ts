@@ -1,9 +1,11 @@
 // System parts: postgres, mariadb.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { createPool } from 'mysql2/promise';
+import pg from 'pg';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
-import { JobClient, newId, outboxRow } from '../../../services/job-client/index.ts';
+import { JobClient, newId, outboxRow, type SubmittedTypedJob } from '../../../services/job-client/index.ts';
 import { jobType } from '../../../services/task-tracker/job-type.ts';
 import { Cluster } from '../../harness/cluster/cluster.ts';
 import { eventually } from '../../kit/eventually.ts';
@@ -33,6 +35,13 @@ beforeAll(async () => {
 afterAll(async () => {
   await client.close();
   await cluster.stop();
+});
+
+it('a submit in a transaction throws at once for a pool, a missing transaction and an invalid job', () => {
+  const job = { task_id: 'mail', node_group: 'shop' };
+  for (const db of [new pg.Pool(), createPool({}), undefined])
+    expect(() => client.submit(job, { db: db as never })).toThrow('db is no transaction');
+  expect(() => client.submit({ ...job, priority: 0.5 }, { db: () => undefined })).toThrow('priority');
 });
 
 describe.each(kinds)('the table lts_submit on %s', (kind) => {
@@ -100,6 +109,20 @@ describe.each(kinds)('the table lts_submit on %s', (kind) => {
     const payload = `{"z":1.0,"10":9007199254740993,"note":"'); DROP TABLE lts_submit; -- $1 ? \\\\ 订单 👍"}`;
     await insert(`{"type":"mail","payload_json":${payload}}`);
     await hasRun(payload);
+    await relayed();
+    expect(recorder.payloads).toEqual([payload]);
+  });
+
+  it('runs the job that a submit has put into a transaction which commits, and its reply waits for the run', async () => {
+    const submit = async (payload: string, end: string): Promise<SubmittedTypedJob> => {
+      await db.run('BEGIN');
+      const run = await client.submit({ task_id: end, node_group: group, payload }, { db: db.driver });
+      await db.run(end);
+      return run;
+    };
+    await submit('undone', 'ROLLBACK');
+    const payload = "O'Brien \\ 订单 $1 ?";
+    await (await submit(payload, 'COMMIT')).result();
     await relayed();
     expect(recorder.payloads).toEqual([payload]);
   });

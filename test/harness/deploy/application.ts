@@ -16,13 +16,14 @@ const sourceFolders = {
   nest: 'test/features/bundlers/nest',
   next: 'test/features/bundlers/next',
   orms: 'test/features/outbox/orms',
+  sentry: 'test/features/traces/sentry',
 };
 
 /** A copy of an application, outside the checkout. */
 export class Application {
   readonly folder: string;
 
-  constructor(name: 'nest' | 'next' | 'orms') {
+  constructor(name: keyof typeof sourceFolders) {
     this.folder = keptIn ? join(keptIn, name) : mkdtempSync(join(tmpdir(), `${name}-`));
     for (const entry of existsSync(this.folder) ? readdirSync(this.folder) : [])
       if (entry !== 'node_modules') rmSync(join(this.folder, entry), { recursive: true });

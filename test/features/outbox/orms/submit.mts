@@ -3,23 +3,26 @@ import assert from 'node:assert/strict';
 import { PrismaPg } from '@prisma/adapter-pg';
 import { PrismaClient } from '@prisma/client';
 import { drizzle } from 'drizzle-orm/node-postgres';
-import { type JobInput, outboxRow } from 'light-task-scheduler/client';
+import { JobClient, type JobInput, outboxRow } from 'light-task-scheduler/client';
 import { ltsSubmit } from './submit-schema.mjs';
 
 const url = process.env['DATABASE_URL'] ?? '';
+// The scheduler starts after this program.
+const client = new JobClient({ gateway: process.env['GATEWAY'] ?? '', log: false });
 const db = drizzle(url);
 const prisma = new PrismaClient({ adapter: new PrismaPg({ connectionString: url }) });
 
 const transactions = {
   drizzle: (job: JobInput, end: () => void) =>
     db.transaction(async (tx) => {
-      await tx.insert(ltsSubmit).values(outboxRow(job));
+      await client.submit(job, { db: (row) => tx.insert(ltsSubmit).values(row) });
       end();
     }),
   prisma: (job: JobInput, end: () => void) =>
     prisma.$transaction(
       async (tx) => {
-        await tx.lts_submit.create({ data: outboxRow(job) });
+        await client.submit(job, { db: tx });
+        await tx.lts_submit.create({ data: outboxRow({ ...job, task_id: 'row', payload: 'prisma row' }) });
         end();
       },
       { maxWait: 600_000, timeout: 600_000 },
@@ -34,5 +37,6 @@ for (const [name, transaction] of Object.entries(transactions)) {
   );
   await transaction(mail(`${name} committed`), () => undefined);
 }
+await client.close();
 await prisma.$disconnect();
 await db.$client.end();
