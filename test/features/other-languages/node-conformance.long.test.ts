@@ -9,6 +9,7 @@ describeConformance({
   ],
   transport: 'stream',
   abilities: [
+    'operates',
     'outcomes',
     'typed',
     'checkpoints',

@@ -17,6 +17,8 @@ export type Ability =
   | 'submit-many'
   | 'waits'
   | 'feeds'
+  /** Has the job types and actions of `option-cases.ts` and `operate-cases.ts`. */
+  | 'operates'
   /** Has typed jobs, whose payload the library reads. */
   | 'typed'
   /** Has the job type `steps` of `step-script.ts`. */

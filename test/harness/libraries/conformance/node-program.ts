@@ -18,6 +18,7 @@ import type { LtsError } from '../../../../shared/errors/lts-error.ts';
 import { systemClock } from '../../../../shared/time/clock.ts';
 import { cutText } from '../../../kit/real-names.ts';
 import { textOf } from '../../read-feed.ts';
+import { operate, operatedRunners } from './node-operations.ts';
 import { ScriptRun } from './node-steps.ts';
 
 type Options = {
@@ -271,12 +272,16 @@ if (process.argv[2] !== 'work') {
   await client.close();
 } else {
   const count = jobType({ type: 'count', node_group: group, payload: z.object({ count: z.int() }) });
-  const obey = noted((context) => actions[context.job.json<Action>().do]?.(context, context.job.json()));
+  const obey = noted((context) => {
+    const action = context.job.json<Action>();
+    return (actions[action.do] ?? (() => operate(clientOptions, context, action)))(context, action);
+  });
   const runners = {
     ...retried.runner((_, context) => obey(context)),
     ...once.runner((_, context) => obey(context)),
     ...limited.runner((_, context) => obey(context)),
     ...vmRunners(),
+    ...operatedRunners(group, effects, note),
     ...count.runner((_, context) => noted(() => 'counted')(context)),
     steps: durable(async (context) => {
       note('start', context);

@@ -95,6 +95,8 @@ import { feedCases } from './feed-cases.ts';
 import { followCases } from './follow-cases.ts';
 import { handlerCases } from './handler-cases.ts';
 import { nameCases } from './name-cases.ts';
+import { operateCases } from './operate-cases.ts';
+import { optionCases } from './option-cases.ts';
 import { partCases } from './part-cases.ts';
 import { runnerCases } from './runner-cases.ts';
 import { olderRelease, Server } from './server.ts';
@@ -120,6 +122,8 @@ const allCases = [
   ...feedCases,
   ...durableCases,
   ...handlerCases,
+  ...optionCases,
+  ...operateCases,
 ];
 
 /** Declares a test for each case that the library has the abilities for. */
