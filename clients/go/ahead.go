@@ -3,7 +3,7 @@ package lts
 import (
 	"time"
 
-	"light-task-scheduler/lts/ltspb"
+	"light-task-scheduler/lts/internal/ltspb"
 )
 
 // aheadTask is a short task that the JobTracker has sent without a free slot.

@@ -2,15 +2,14 @@ package lts
 
 import (
 	"cmp"
-	"encoding/json"
+	"errors"
 	"fmt"
 	"log/slog"
-	"reflect"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"light-task-scheduler/lts/ltspb"
+	"light-task-scheduler/lts/internal/ltspb"
 )
 
 // Job is an attempt with its decoded payload.
@@ -23,6 +22,8 @@ type Job[T any] struct {
 type Attempt struct {
 	// RunID is the same in all attempts, and so serves as an idempotency key.
 	RunID string
+	// Type is the name of the job's type. TaskID and LimitKey are those of its options.
+	Type, TaskID, LimitKey string
 	// Number counts the attempts from 1, also those after a sleep, a deployment or a lost worker.
 	Number int
 	// RetriesUsed counts the retries before this attempt. If RetriesLeft is 0, an error of this attempt fails the run.
@@ -32,15 +33,20 @@ type Attempt struct {
 	// ScheduledTime is the time at which the run was first due.
 	ScheduledTime time.Time
 	// Shard is index 0 of 1 for a job without shards.
-	Shard *ltspb.Shard
+	Shard Shard
+	// Period is zero for a job without a DataPeriod.
+	Period Period
 	// Signals has the values of the signals that the run had when this attempt began.
 	Signals map[string]string
-	// Fields is the job as it was submitted, with the bounds of its DataPeriod.
-	Fields *ltspb.Job
+	// Params has the texts of the option Params.
+	Params map[string]string
 	// Logger writes to the client's logger, and from the level INFO also to the log of the run.
 	Logger *slog.Logger
 
+	job   *ltspb.Job
 	store func(sequence int64, checkpoint string) error
+	// restKey is nil in a job of NewTestJob.
+	restKey func(time.Duration) error
 	// parts is nil in a job of NewTestJob.
 	parts *attemptParts
 	// journalCalls is nil in a job of NewTestJob, and durable unless the handler is one of HandleDurable.
@@ -56,6 +62,20 @@ type Attempt struct {
 	resultErr                        error
 }
 
+// Shard is the share of a job that an attempt does.
+type Shard struct {
+	Index, Count int
+	// Parameter is the id of the worker in a Broadcast.
+	Parameter string
+}
+
+// Period is the time whose data a run processes, without its end.
+type Period struct {
+	From, Until time.Time
+	// Date is the day on which it begins in the zone of its schedule, such as "2026-10-01".
+	Date string
+}
+
 // NewTestJob returns a first attempt for the unit test of a handler. It keeps its checkpoint in memory.
 func NewTestJob[T any](payload T) *Job[T] {
 	task := &ltspb.Task{InstanceId: newID(), Attempt: 1, ScheduledTime: time.Now().UnixMilli(), Job: &ltspb.Job{}}
@@ -63,18 +83,19 @@ func NewTestJob[T any](payload T) *Job[T] {
 }
 
 func newAttempt(task *ltspb.Task, log *slog.Logger, store func(int64, string) error) *Attempt {
+	job, shard, period := task.Job, task.Job.Shard, task.Job.DataPeriod
 	return &Attempt{
-		RunID: task.InstanceId, Number: int(task.Attempt), FencingToken: task.FencingToken,
+		Type: cmp.Or(job.Type, "default"), TaskID: job.TaskId, LimitKey: job.LimitKey, Params: job.ExtParams, job: job,
+		Shard:  Shard{int(shard.GetIndex()), max(int(shard.GetCount()), 1), shard.GetParameter()},
+		Period: Period{timeOf(period.GetFrom()), timeOf(period.GetUntil()), period.GetDate()},
+		RunID:  task.InstanceId, Number: int(task.Attempt), FencingToken: task.FencingToken,
 		RetriesUsed: int(task.RetryTimes), RetriesLeft: int(max(task.Job.GetMaxRetryTimes()-task.RetryTimes, 0)),
-		ScheduledTime: time.UnixMilli(task.ScheduledTime), Shard: cmp.Or(task.Job.Shard, &ltspb.Shard{Count: 1}),
-		Signals: task.RunState.GetSignals(), Fields: task.Job, Logger: log,
+		ScheduledTime: time.UnixMilli(task.ScheduledTime), Signals: task.RunState.GetSignals(), Logger: log,
 		store: store, checkpoint: task.RunState.GetCheckpoint(),
 	}
 }
 
-// SetResult sets the result of a success: a string as it is, and any other value as JSON. The run fails without a retry
-// if the last result has more than 1 MiB, no JSON form, or a value in an unexported field.
-func (a *Attempt) SetResult(value any) {
+func (a *Attempt) setResult(value any) {
 	text, err := encodeText(value)
 	a.mutex.Lock()
 	defer a.mutex.Unlock()
@@ -95,13 +116,6 @@ func (a *Attempt) end() *ltspb.EndTaskRequest {
 // A durable step calls MarkStepDone instead.
 func (a *Attempt) MarkDone() { a.isMarkedDone.Store(true) }
 
-// Result returns the text of the last SetResult.
-func (a *Attempt) Result() string {
-	a.mutex.Lock()
-	defer a.mutex.Unlock()
-	return a.result
-}
-
 // Save stores a checkpoint of at most 64 KiB as JSON. It waits out an outage while the lease holds. It takes no
 // context, so that a handler can still save after it was asked to stop.
 func (a *Attempt) Save(value any) error {
@@ -120,15 +134,21 @@ func (a *Attempt) Save(value any) error {
 	return a.store(sequence, string(data))
 }
 
-// Checkpoint reads the last saved value of the run into a pointer. Without one, it changes nothing.
-func (a *Attempt) Checkpoint(into any) error {
-	if target := reflect.ValueOf(into); target.Kind() != reflect.Pointer || target.IsNil() {
-		return &json.InvalidUnmarshalError{Type: reflect.TypeOf(into)}
-	}
+// Checkpoint returns the last saved value of the run, or the zero value without one.
+func (a *Attempt) Checkpoint[T any]() (value T, err error) {
 	a.mutex.Lock()
 	text := a.checkpoint
 	a.mutex.Unlock()
-	return decode([]byte(text), into)
+	err = decode([]byte(text), &value)
+	return value, err
+}
+
+// RestKey starts no job with the LimitKey of this one for a time, as after a status 429. This attempt goes on.
+func (a *Attempt) RestKey(length time.Duration) error {
+	if a.restKey == nil {
+		return errors.New("lts: RestKey needs a scheduler; in a test, use ltstest.Start")
+	}
+	return a.restKey(length)
 }
 
 // Progress reports a fraction from 0 to 1.
@@ -141,11 +161,11 @@ func (a *Attempt) Progress(fraction float64, text string) {
 	}
 }
 
-// DecodeInput reads the result of an earlier step into a *string as text, or into any other pointer as JSON.
-func (a *Attempt) DecodeInput(step string, into any) error {
-	text, ok := a.Fields.Inputs[step]
+// DecodeInput returns the result of an earlier step: as text for a string, and otherwise from its JSON.
+func (a *Attempt) DecodeInput[T any](step string) (value T, err error) {
+	text, ok := a.job.Inputs[step]
 	if !ok {
-		return DoNotRetry(fmt.Errorf("lts: the job has no result of step %s; name that step in After", step))
+		return value, DoNotRetry(fmt.Errorf("lts: the job has no result of step %s; name that step in After", step))
 	}
-	return decodeResult("step "+step, true, text, into)
+	return decodeResult[T]("step "+step, true, text)
 }

@@ -5,14 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
+	"iter"
 	"sync"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"light-task-scheduler/lts/internal/journal"
-	"light-task-scheduler/lts/ltspb"
+	"light-task-scheduler/lts/internal/ltspb"
 )
 
 // maxPartsPerCall is small, because other jobs of the group wait for the commit of a call.
@@ -41,51 +41,72 @@ type attemptParts struct {
 	joined map[string]map[string]bool
 }
 
-func (p *attemptParts) runBatch(ctx context.Context, batch string, parts []Part, maxParallel int) (EndedParts, error) {
+func (p *attemptParts) runBatch(ctx context.Context, batch string, parts iter.Seq[anyPart], maxParallel int) (endedBatch, error) {
 	givenLimit := unlessZero(int32(maxParallel))
-	// The proxy of each part in another group polls, so their number always has a limit.
-	if slices.ContainsFunc(parts, p.runsElsewhere) {
-		maxParallel = cmp.Or(maxParallel, maxParallelParts)
-	}
-	// The parts go in turns, each as large as the room that the JobTracker reports.
-	for rest := parts; len(rest) > 0; {
-		room := min(len(rest), maxParallelParts)
-		if maxParallel > 0 {
-			request := &ltspb.ReadBatchRequest{Batch: batch, MaxParallel: int32(maxParallel), HasMore: true, Size: int32(len(parts))}
-			reply, err := p.await(ctx, request)
-			if err != nil {
-				return EndedParts{}, err
+	// The parts go in turns, each as large as the room that the JobTracker reports. size is 0 while further parts may come.
+	give := func(rest []anyPart, size int) error {
+		for len(rest) > 0 {
+			room := len(rest)
+			if maxParallel > 0 {
+				reply, err := p.await(ctx, &ltspb.ReadBatchRequest{Batch: batch, MaxParallel: int32(maxParallel), HasMore: true, Size: int32(size)})
+				if err != nil {
+					return err
+				}
+				room = min(room, int(reply.Room))
 			}
-			room = min(room, int(reply.Room))
+			if err := p.add(ctx, batch, rest[:room], givenLimit); err != nil {
+				return err
+			}
+			rest = rest[room:]
 		}
-		if err := p.add(ctx, batch, rest[:room], givenLimit); err != nil {
-			return EndedParts{}, err
+		return nil
+	}
+	var checked []anyPart
+	count := 0
+	for part := range parts {
+		if err := checkPart(part); err != nil {
+			return endedBatch{}, invalidBatch(err)
 		}
-		rest = rest[room:]
+		if len(checked) == maxParallelParts {
+			if err := give(checked, 0); err != nil {
+				return endedBatch{}, err
+			}
+			checked = nil
+		}
+		// The proxy of each part in another group polls, so their number always has a limit.
+		if p.runsElsewhere(part) {
+			maxParallel = cmp.Or(maxParallel, maxParallelParts)
+		}
+		checked = append(checked, part)
+		count++
+	}
+	if err := give(checked, count); err != nil {
+		return endedBatch{}, err
 	}
 	end, err := p.await(ctx, &ltspb.ReadBatchRequest{Batch: batch, MaxParallel: int32(maxParallel)})
 	if err == nil {
 		err = p.requireStored(ctx)
 	}
 	if err != nil {
-		return EndedParts{}, err
+		return endedBatch{}, err
 	}
 	p.failures.Note(batch, int(end.Failed))
-	return EndedParts{failed: int(end.Failed), parts: p, batch: batch, token: end.NextPageToken}, nil
+	return endedBatch{failed: int(end.Failed), parts: p, batch: batch, token: end.NextPageToken}, nil
 }
 
-func (p *attemptParts) runsElsewhere(part Part) bool {
+func (p *attemptParts) runsElsewhere(part anyPart) bool {
 	return part.job.NodeGroup != p.task.Job.NodeGroup
 }
 
 // storedJob returns the job of a part. The JobTracker adds what the part inherits from its run.
-func (p *attemptParts) storedJob(batch string, part Part, maxParallel *int32) *ltspb.Job {
+func (p *attemptParts) storedJob(ctx context.Context, batch string, part anyPart, maxParallel *int32) *ltspb.Job {
 	run, job := p.task.Job, proto.CloneOf(part.job)
 	// In its run, a workflow with one step stands for a part of another group.
 	if p.runsElsewhere(part) {
 		job = &ltspb.Job{Type: workflowType, Workflow: &ltspb.Workflow{Steps: []*ltspb.Step{{Name: "lts.part", Job: job}}}}
 	}
-	job.TaskId, job.NodeGroup, job.TraceParent, job.TraceState = part.name, run.NodeGroup, run.TraceParent, run.TraceState
+	job.TaskId, job.NodeGroup = part.name, run.NodeGroup
+	injectTrace(ctx, job)
 	job.Parent = &ltspb.Parent{
 		InstanceId: p.task.InstanceId, FencingToken: p.task.FencingToken, Step: true, WaitNumber: 1, Origin: "batch:" + batch,
 		MaxParallel: maxParallel,
@@ -94,10 +115,10 @@ func (p *attemptParts) storedJob(batch string, part Part, maxParallel *int32) *l
 }
 
 // add returns when all these parts are stored.
-func (p *attemptParts) add(ctx context.Context, batch string, parts []Part, maxParallel *int32) error {
+func (p *attemptParts) add(ctx context.Context, batch string, parts []anyPart, maxParallel *int32) error {
 	jobs := make([]*ltspb.Job, len(parts))
 	for at, part := range parts {
-		jobs[at] = p.storedJob(batch, part, maxParallel)
+		jobs[at] = p.storedJob(ctx, batch, part, maxParallel)
 	}
 	for _, open := range inCalls(jobs, maxPartsPerCall, func(job *ltspb.Job) int { return proto.Size(job) }) {
 		for failures := 0; len(open) > 0; failures++ {
@@ -247,8 +268,7 @@ func (p *attemptParts) complete(end *ltspb.EndTaskRequest) {
 	end.LastPart = p.newestPart()
 	p.mutex.Lock()
 	defer p.mutex.Unlock()
-	isFailure := end.Outcome == ltspb.AttemptOutcome_ATTEMPT_OUTCOME_FAILED || end.Outcome == ltspb.AttemptOutcome_ATTEMPT_OUTCOME_EXCEPTION
-	if isFailure && p.endCause != 0 && end.GetEndCause() == ltspb.EndCause_END_CAUSE_ORDINARY {
+	if isFailure(end) && p.endCause != 0 && end.GetEndCause() == ltspb.EndCause_END_CAUSE_ORDINARY {
 		end.EndCause = p.endCause.Enum()
 	}
 }

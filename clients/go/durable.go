@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"reflect"
 	"runtime"
 	"slices"
@@ -16,7 +17,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"light-task-scheduler/lts/internal/journal"
-	"light-task-scheduler/lts/ltspb"
+	"light-task-scheduler/lts/internal/ltspb"
 )
 
 const (
@@ -52,8 +53,8 @@ type Received struct {
 	Name, Value, MessageID string
 }
 
-// Decode reads the value into a *string as text, or into any other pointer as JSON.
-func (r Received) Decode(into any) error { return decodeText(r.Value, into) }
+// Decode returns the value: as text for a string, and otherwise from its JSON.
+func (r Received) Decode[T any]() (T, error) { return decodeText[T](r.Value) }
 
 // HandleDurable is Handle for a handler that calls RunStep, SleepFor, SleepUntil, WaitFor or Receive. After each wait it
 // begins again from the top, and gets the stored results. The options are the defaults of its steps.
@@ -115,10 +116,9 @@ func MarkStepDone(ctx context.Context) {
 
 // Undoes marks a step of RunStep that takes back earlier work, as a refund does. Once it has run, code that goes on
 // without it fails the run.
-func Undoes() Option { return func(j *ltspb.Job) { j.Workflow = undoesMark } }
+func Undoes() Option { return Option{undoes: true} }
 
-// undoesMark carries Undoes through an Option, which can only set fields of a job. No valid job has this workflow.
-var undoesMark = &ltspb.Workflow{Steps: []*ltspb.Step{{Name: "lts.Undoes is an option of RunStep"}}}
+func isUndoes(option Option) bool { return option.undoes }
 
 // SleepFor suspends a durable run, which holds no worker meanwhile. It returns nil once the sleep is over.
 func SleepFor(ctx context.Context, name string, length time.Duration) error {
@@ -232,7 +232,8 @@ type stepWork func(ctx context.Context, key string) (any, error)
 
 // step returns the result as JSON.
 func (r *durableRun) step(ctx context.Context, name string, options []Option, work stepWork) (result string, err error) {
-	settings, err := stepSettings(slices.Concat(r.defaults, options))
+	options = slices.Concat(r.defaults, options)
+	settings, err := stepSettings(options)
 	if err != nil {
 		return "", r.refuse("step %s: %w", name, err)
 	}
@@ -252,7 +253,7 @@ func (r *durableRun) step(ctx context.Context, name string, options []Option, wo
 		if failure := item.GetError(); failure != nil && !failure.HasRun && (ctx.Err() == context.Canceled || r.isStopped()) {
 			return r.Interruption(ctx)
 		}
-		result, item.Undoes = item.GetResult().GetJson(), settings.Workflow == undoesMark
+		result, item.Undoes = item.GetResult().GetJson(), slices.ContainsFunc(options, isUndoes)
 		return r.record(name, item, began)
 	})
 	return result, err
@@ -270,7 +271,7 @@ func (r *durableRun) isStopped() bool {
 
 // runParts stores the wait as a step, so that a retry knows which steps have followed failed parts. Each attempt gives
 // the parts again, and reads their results from the JobTracker.
-func (r *durableRun) runParts(ctx context.Context, batch string, parts []Part, options PartsOptions) (ended EndedParts, err error) {
+func (r *durableRun) runParts(ctx context.Context, batch string, parts iter.Seq[anyPart], options PartsOptions) (ended endedBatch, err error) {
 	name := r.nameOfBatchStep(batch)
 	err = r.outsideOfSteps(ctx, name, func(*durableRun) error {
 		answer, err := r.begin(ctx, name)
@@ -293,16 +294,16 @@ func (r *durableRun) runParts(ctx context.Context, batch string, parts []Part, o
 }
 
 func (r *durableRun) runBatch(
-	ctx context.Context, name string, isNew bool, batch string, parts []Part, options PartsOptions,
-) (EndedParts, error) {
+	ctx context.Context, name string, isNew bool, batch string, parts iter.Seq[anyPart], options PartsOptions,
+) (endedBatch, error) {
 	began := time.Now()
-	if err := r.attempt.checkBatch(batch, parts, options); err != nil {
+	ended, err := r.attempt.runBatch(ctx, batch, parts, options)
+	if _, isInvalid := errors.AsType[invalidBatchError](err); isInvalid {
 		if !isNew {
-			return EndedParts{}, r.Fail(DoNotRetry(err))
+			return ended, r.Fail(err)
 		}
-		return EndedParts{}, r.record(name, failureItem(DoNotRetry(err), "INVALID_ARGUMENT", &ltspb.StepFailure{}), began)
+		return ended, r.record(name, failureItem(err, "INVALID_ARGUMENT", &ltspb.StepFailure{}), began)
 	}
-	ended, err := r.attempt.parts.runBatch(ctx, batch, parts, options.MaxParallel)
 	if err != nil {
 		return ended, r.failedCall(ctx, err)
 	}
@@ -336,7 +337,7 @@ func (r *durableRun) nameOfBatchStep(batch string) string {
 }
 
 // batchItem returns the report of the step that has waited for a batch.
-func batchItem(ended EndedParts) *ltspb.StepItem {
+func batchItem(ended endedBatch) *ltspb.StepItem {
 	item := resultItem(map[string]int{"failed": ended.failed})
 	if ended.parts.failures.IsUnread(ended.batch) {
 		item.UnreadBatch = ended.batch
@@ -365,14 +366,8 @@ func (r *durableRun) end(ctx context.Context, err error) error {
 
 // stepSettings returns the fields that the options set.
 func stepSettings(options []Option) (*ltspb.Job, error) {
-	job := &ltspb.Job{}
-	for _, option := range options {
-		option(job)
-	}
+	job := applyOptions(&ltspb.Job{}, options)
 	settings := &ltspb.Job{MaxRetryTimes: job.MaxRetryTimes, RetryPolicy: job.RetryPolicy, ExecutionTimeout: job.ExecutionTimeout}
-	if job.Workflow == undoesMark {
-		settings.Workflow = undoesMark
-	}
 	if !proto.Equal(job, settings) {
 		return nil, errors.New("lts: a durable step can only have the options Retries, RetryDelay, Backoff, Jitter, Timeout and Undoes")
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"sync"
 
-	"light-task-scheduler/lts/ltspb"
+	"light-task-scheduler/lts/internal/ltspb"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
-	"light-task-scheduler/lts/ltspb"
+	"light-task-scheduler/lts/internal/ltspb"
 )
 
 // Error is a refusal or a failed call.
@@ -32,11 +32,11 @@ func (e *Error) Is(target error) bool {
 	return target == ErrNotFound && (e.Reason == "NOT_FOUND" || e.Reason == "INSTANCE_NOT_FOUND")
 }
 
-// RunError is the error of Client.Wait for a run that has ended in another state than SUCCEEDED.
-type RunError struct{ Instance *ltspb.Instance }
+// RunError is the error of Client.Wait and Client.Result for a run that has ended in another state than SUCCEEDED.
+type RunError struct{ instance *ltspb.Instance }
 
 func (e *RunError) Error() string {
-	return fmt.Sprintf("lts: run %s ended %s: %s", e.Instance.InstanceId, e.Instance.State, e.Instance.Message)
+	return fmt.Sprintf("lts: run %s ended %s: %s", e.instance.InstanceId, stateOf(e.instance.State), e.instance.Message)
 }
 
 var transientCodes = []codes.Code{

@@ -6,7 +6,7 @@ import (
 	"iter"
 	"strings"
 
-	"light-task-scheduler/lts/ltspb"
+	"light-task-scheduler/lts/internal/ltspb"
 )
 
 // feedWaitMs is the longest wait that ReadFeed takes.
@@ -40,12 +40,15 @@ type FeedItem struct {
 	Message string `json:"message,omitzero"`
 }
 
-// Decode reads the JSON of the value into a pointer.
-func (i FeedItem) Decode(into any) error { return decode(i.Value, into) }
+// Decode returns the value from its JSON.
+func (i FeedItem) Decode[T any]() (value T, err error) {
+	err = decode(i.Value, &value)
+	return value, err
+}
 
 // Feed yields what a run emits, in order and each item once, from its start or after a cursor. The last item is its end.
 // It also works after the run has ended, and waits through outages. An error ends it.
-func (c *Client) Feed(ctx context.Context, run Run, after string) iter.Seq2[FeedItem, error] {
+func (c *Client) Feed(ctx context.Context, run AnyRun, after string) iter.Seq2[FeedItem, error] {
 	return func(yield func(FeedItem, error) bool) {
 		var status RunStatus
 		err := throughOutages(ctx, func() (err error) {

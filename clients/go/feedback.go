@@ -8,7 +8,7 @@ import (
 
 	"google.golang.org/grpc"
 
-	"light-task-scheduler/lts/ltspb"
+	"light-task-scheduler/lts/internal/ltspb"
 )
 
 // ReceiveResults calls the handler with one result of a group at a time, until the context ends or the gateway refuses.

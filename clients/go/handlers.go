@@ -11,14 +11,14 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"light-task-scheduler/lts/ltspb"
+	"light-task-scheduler/lts/internal/ltspb"
 )
 
 // EndedRun is the run that a handler of OnFailure or OnCancel cleans up after.
 type EndedRun struct {
 	RunID, TaskID string
 	// State is FAILED, LOST, CANCELLED or REPLACED.
-	State string
+	State State
 	// Attempt is the number of its last attempt.
 	Attempt int
 	// Message is the error of that attempt, or why it was cancelled.
@@ -30,14 +30,15 @@ type EndedRun struct {
 	results map[string]string
 }
 
-// DecodeStep reads the result of a step into a pointer, and returns false unless the step had succeeded. It fails for
-// one of the largest results, if all together have more than about 1 MiB.
-func (r *EndedRun) DecodeStep(name string, into any) (bool, error) {
+// DecodeStep returns the result of a step, and false unless the step had succeeded. It fails for one of the largest
+// results, if all together have more than about 1 MiB.
+func (r *EndedRun) DecodeStep[T any](name string) (value T, hasSucceeded bool, err error) {
 	text, ok := r.results[name]
 	if !ok && slices.Contains(r.Steps, name) {
-		return true, DoNotRetry(fmt.Errorf("the result of step %s is too large for a handler", name))
+		return value, true, DoNotRetry(fmt.Errorf("the result of step %s is too large for a handler", name))
 	}
-	return ok, decode([]byte(text), into)
+	err = decode([]byte(text), &value)
+	return value, ok, err
 }
 
 // FailureOptions are the options of OnFailure.
@@ -72,14 +73,14 @@ func (t JobType[T]) handleEnds(
 }
 
 func endedRunOf(attempt *Attempt) (*EndedRun, error) {
-	text, ok := attempt.Fields.Inputs["lts.failure"]
+	text, ok := attempt.job.Inputs["lts.failure"]
 	if !ok {
 		return nil, errors.New("the job has no input lts.failure; only a failure or a cancel starts it")
 	}
 	var facts struct {
 		RunID         string `json:"instance_id"`
 		TaskID        string `json:"task_id"`
-		State         string
+		State         State
 		Attempt       int
 		Message       string
 		ScheduledTime int64 `json:"scheduled_time"`

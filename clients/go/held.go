@@ -8,9 +8,10 @@ import (
 	"log/slog"
 	"time"
 
+	"go.opentelemetry.io/otel/trace"
 	"google.golang.org/protobuf/proto"
 
-	"light-task-scheduler/lts/ltspb"
+	"light-task-scheduler/lts/internal/ltspb"
 )
 
 // heldAttempt is the worker's record of an attempt, from its lease to its stored end.
@@ -19,6 +20,7 @@ type heldAttempt struct {
 	attempt *Attempt
 	parts   *attemptParts
 	log     *slog.Logger
+	span    trace.Span
 	timeout time.Duration
 	// ctx is the handler's context, which stop ends. dropLease also ends its saves.
 	ctx                           context.Context
@@ -53,7 +55,8 @@ func (s *session) begin(task *ltspb.Task, leasedAt time.Time) {
 		return
 	}
 	var lease context.Context
-	lease, h.dropLease = context.WithCancelCause(withTrace(s.ctx, task.Job))
+	lease, h.span = startAttemptSpan(s.ctx, task)
+	lease, h.dropLease = context.WithCancelCause(lease)
 	h.ctx, h.stop = context.WithCancelCause(lease)
 	h.beganAt = time.Now()
 	release := func() {}
@@ -64,6 +67,7 @@ func (s *session) begin(task *ltspb.Task, leasedAt time.Time) {
 	save := func(sequence int64, value string) error { return s.save(lease, h, sequence, value) }
 	h.attempt = newAttempt(task, slog.New(replayFilter{slog.NewMultiHandler(h.log.Handler(), toRun), h}), save)
 	h.attempt.feed.send = func(first int, values []*ltspb.EmittedValue) error { return s.emit(lease, task, first, values) }
+	h.attempt.restKey = func(length time.Duration) error { return s.restKey(lease, task, length) }
 	h.attempt.journalCalls = &journalCalls{lease, s, h}
 	h.parts = &attemptParts{
 		client: s.client, task: task, warn: h.attempt.Logger.Warn, stop: h.stop, joined: map[string]map[string]bool{},
@@ -77,21 +81,40 @@ func (s *session) begin(task *ltspb.Task, leasedAt time.Time) {
 			s.finish(h, end)
 			release()
 		})
+		var cause error
 		// The methods of the handler's error may panic too.
-		if err := recovering(func() error { end = h.perform(s.handlers[h.jobType()]); return nil }); err != nil {
+		if err := recovering(func() error { end, cause = h.perform(s.handlers[h.jobType()]); return nil }); err != nil {
 			_ = h.attempt.feed.close()
-			end = h.failed(err)
+			end, cause = h.failed(err), err
 		}
+		s.reportFailure(h, end, cause)
 	}()
 }
 
-func (h *heldAttempt) perform(handler Handler) *ltspb.EndTaskRequest {
+// reportFailure calls OnError. The cause is nil if the handler has returned no error.
+func (s *session) reportFailure(h *heldAttempt, end *ltspb.EndTaskRequest, cause error) {
+	isLastLater := end.Outcome == ltspb.AttemptOutcome_ATTEMPT_OUTCOME_LATER && h.attempt.RetriesLeft == 0
+	if s.OnError == nil || !isFailure(end) && !isLastLater {
+		return
+	}
+	// Trackers of errors name an event after the type of the outermost error.
+	if chosen, ok := cause.(*outcomeError); ok {
+		cause = chosen.error
+	}
+	cause = cmp.Or(cause, errors.New(end.Message))
+	if err := recovering(func() error { s.OnError(context.WithoutCancel(h.ctx), h.attempt, cause); return nil }); err != nil {
+		h.log.Warn("lts: OnError has failed", "error", err)
+	}
+}
+
+// perform runs the handler, and returns the end of the attempt with the error that has led to it.
+func (h *heldAttempt) perform(handler Handler) (*ltspb.EndTaskRequest, error) {
 	err := handler(h.ctx, h.attempt)
 	if lost := h.attempt.feed.close(); lost != nil && (err == nil || isSleep(err)) {
 		err = fmt.Errorf("emitted values are lost: %w", lost)
 	}
 	if end := h.durableEnd(); end != nil {
-		return end
+		return end, err
 	}
 	stop := context.Cause(h.ctx)
 	if stop == errPartsLost {
@@ -107,9 +130,9 @@ func (h *heldAttempt) perform(handler Handler) *ltspb.EndTaskRequest {
 		err = DoNotRetry(unread)
 	}
 	if err != nil {
-		return h.failed(err)
+		return h.failed(err), err
 	}
-	return h.attempt.end()
+	return h.attempt.end(), nil
 }
 
 // durableEnd returns the end that the JobTracker has decided for a durable handler, or nil.
@@ -155,6 +178,11 @@ func (s *session) save(lease context.Context, h *heldAttempt, sequence int64, va
 	return throughOutages(lease, func() error {
 		return s.client.call(lease, "/lts.v1.JobService/SaveCheckpoint", request, &ltspb.SaveCheckpointResponse{})
 	})
+}
+
+func (s *session) restKey(lease context.Context, task *ltspb.Task, length time.Duration) error {
+	request := &ltspb.RestKeyRequest{NodeGroup: s.group, InstanceId: task.InstanceId, FencingToken: task.FencingToken, Delay: milliseconds(length)}
+	return s.client.call(lease, "/lts.v1.JobService/RestKey", request, &ltspb.RestKeyResponse{})
 }
 
 // journalCalls makes the calls about the durable steps of an attempt.
@@ -240,6 +268,7 @@ func (s *session) finish(h *heldAttempt, end *ltspb.EndTaskRequest) {
 	end.Message = sendable(end.Message, maxTextBytes)
 	end.RanFor, end.Logs = new(time.Since(h.beganAt).Milliseconds()), h.shortLog.close()
 	h.parts.complete(end)
+	endAttemptSpan(h.span, end)
 	h.dropLease(nil)
 	delete(s.running, h)
 	delete(s.waiting, h)

@@ -1,12 +1,16 @@
 package lts
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"reflect"
+	"slices"
 
-	"light-task-scheduler/lts/ltspb"
+	"light-task-scheduler/lts/internal/ltspb"
 )
+
+var errUndoesOfJob error = &Error{Reason: "INVALID_ARGUMENT", Message: "lts.Undoes is an option of RunStep; a step of a workflow has the method Undoes"}
 
 // JobType defines a job once, for its submitters and its workers. The payload T travels as JSON, or unchanged if it
 // is []byte. It may implement PayloadValidator.
@@ -99,6 +103,9 @@ func (t JobType[T]) job(payload T, options []Option) (job *ltspb.Job, err error)
 		job.Payload, err = encodeWhole(&payload)
 	}
 	addOwnOptions(applyOptions(job, t.defaults), options)
+	if slices.ContainsFunc(options, isUndoes) || slices.ContainsFunc(t.defaults, isUndoes) {
+		err = cmp.Or(err, errUndoesOfJob)
+	}
 	if err == nil {
 		err = validate(&payload)
 	}

@@ -3,7 +3,7 @@ package lts
 import (
 	"context"
 
-	"light-task-scheduler/lts/ltspb"
+	"light-task-scheduler/lts/internal/ltspb"
 )
 
 // NoLimit removes a limit.

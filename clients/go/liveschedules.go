@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"light-task-scheduler/lts/ltspb"
+	"light-task-scheduler/lts/internal/ltspb"
 )
 
 // ScheduleStatus is a live schedule. A time that it does not have is zero.
@@ -21,9 +21,7 @@ func (c *Client) PutSchedule(ctx context.Context, schedule Schedule) error {
 	}
 	var reply ltspb.PutScheduleResponse
 	err = c.call(ctx, "/lts.v1.ScheduleService/PutSchedule", &ltspb.PutScheduleRequest{NodeGroup: job.NodeGroup, Job: job}, &reply)
-	for _, warning := range reply.Warnings {
-		c.log.WarnContext(ctx, "lts: "+warning, "schedule", job.TaskId)
-	}
+	c.logWarnings(ctx, job.TaskId, reply.Warnings)
 	return err
 }
 
@@ -51,10 +49,43 @@ func (c *Client) ResumeSchedule(ctx context.Context, group, taskID string) error
 
 // TriggerSchedule makes one more run now, also of a suspended schedule.
 func (c *Client) TriggerSchedule(ctx context.Context, group, taskID string) (Run, error) {
-	request := &ltspb.TriggerScheduleRequest{NodeGroup: group, TaskId: taskID, InstanceId: newIDAt(c.now())}
+	return c.trigger(ctx, group, taskID, 0)
+}
+
+// TriggerPeriod runs a schedule with a DataPeriod for one period, such as "2026-09" or "2026-09-30", also if that is done.
+func (c *Client) TriggerPeriod(ctx context.Context, group, taskID, period string) (Run, error) {
+	var reply ltspb.ListPeriodsResponse
+	request := &ltspb.ListPeriodsRequest{NodeGroup: group, TaskId: taskID, Period: period}
+	if err := c.call(ctx, "/lts.v1.ScheduleService/ListPeriods", request, &reply); err != nil {
+		return Run{}, err
+	}
+	if period == "" || len(reply.Periods) != 1 {
+		return Run{}, require(false, "the period", period, "one period of the schedule; BackfillSchedule takes several")
+	}
+	if reply.Periods[0].ScheduledTime == 0 {
+		return Run{}, require(false, "the period", period, "one that is due")
+	}
+	return c.trigger(ctx, group, taskID, reply.Periods[0].ScheduledTime)
+}
+
+func (c *Client) trigger(ctx context.Context, group, taskID string, scheduledTime int64) (Run, error) {
+	request := &ltspb.TriggerScheduleRequest{NodeGroup: group, TaskId: taskID, InstanceId: newIDAt(c.now()), ScheduledTime: scheduledTime}
 	var reply ltspb.TriggerScheduleResponse
 	err := c.call(ctx, "/lts.v1.ScheduleService/TriggerSchedule", request, &reply)
+	c.logWarnings(ctx, taskID, reply.Warnings)
 	return Run{ID: reply.InstanceId, group: group}, err
+}
+
+// BackfillSchedule runs those of the periods that are not done, such as "2026-07..2026-09", and returns the new runs.
+func (c *Client) BackfillSchedule(ctx context.Context, group, taskID, periods string) (runs []Run, err error) {
+	request := &ltspb.BackfillScheduleRequest{NodeGroup: group, TaskId: taskID, InstanceId: newIDAt(c.now()), Period: periods}
+	var reply ltspb.BackfillScheduleResponse
+	err = c.call(ctx, "/lts.v1.ScheduleService/BackfillSchedule", request, &reply)
+	c.logWarnings(ctx, taskID, reply.Warnings)
+	for _, id := range reply.InstanceIds {
+		runs = append(runs, Run{ID: id, group: group})
+	}
+	return runs, err
 }
 
 // DeleteSchedule ends a schedule, and cancels its waiting runs. Running attempts go on.

@@ -3,7 +3,7 @@ package lts
 import (
 	"fmt"
 
-	"light-task-scheduler/lts/ltspb"
+	"light-task-scheduler/lts/internal/ltspb"
 )
 
 const (

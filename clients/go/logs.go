@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"light-task-scheduler/lts/ltspb"
+	"light-task-scheduler/lts/internal/ltspb"
 )
 
 // runLog is a slog.Handler that writes lines of the form "message key=value" to the log of a run.

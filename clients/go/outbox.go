@@ -52,11 +52,13 @@ func SQL(tx interface {
 
 // SubmitTx inserts the job in a transaction, without a call to the scheduler. A relay submits it after the commit.
 // An invalid payload or name is an error here. After a rollback, Client.Wait for the run lasts until its context ends.
-func (t JobType[T]) SubmitTx(ctx context.Context, tx Tx, payload T, options ...Option) (Run, error) {
+func (t JobType[T]) SubmitTx(ctx context.Context, tx Tx, payload T, options ...Option) (_ Run, err error) {
 	job, err := t.job(payload, options)
 	if err != nil {
 		return Run{}, err
 	}
+	ctx, span := startSendSpan(ctx, job)
+	defer func() { endSendSpan(span, job.InstanceId, err) }()
 	run := prepareSubmit(ctx, job, testclock.Now(testclock.Outbox))
 	mendedJob, err := withValidText(job)
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"light-task-scheduler/lts/ltspb"
+	"light-task-scheduler/lts/internal/ltspb"
 )
 
 // The reasons why the context of a handler ends, as context.Cause returns them.
@@ -63,9 +63,12 @@ func RetryAfter(delay time.Duration, cause error) error {
 	return &outcomeError{cause, ltspb.AttemptOutcome_ATTEMPT_OUTCOME_LATER, max(delay, 1)}
 }
 
+// ErrSleep is what errors.Is finds in the error of Sleep, so that middleware can tell it from a failure.
+var ErrSleep = errors.New("asked to sleep")
+
 // Sleep returns an error that begins the run again after the delay or at a new signal, without using a retry.
 func Sleep(delay time.Duration) error {
-	return &outcomeError{errors.New("asked to sleep"), ltspb.AttemptOutcome_ATTEMPT_OUTCOME_SLEEPS, max(delay, 1)}
+	return &outcomeError{ErrSleep, ltspb.AttemptOutcome_ATTEMPT_OUTCOME_SLEEPS, max(delay, 1)}
 }
 
 func isSleep(err error) bool {
@@ -111,6 +114,12 @@ func failure(err, stop error) *ltspb.EndTaskRequest {
 	}
 	end.Message = stop.Error() + ": " + end.Message
 	return end
+}
+
+// isFailure is false for a success, a sleep, a later retry, a cancel, a shutdown, and a job that waits for a newer worker.
+func isFailure(end *ltspb.EndTaskRequest) bool {
+	hasFailed := end.Outcome == ltspb.AttemptOutcome_ATTEMPT_OUTCOME_FAILED || end.Outcome == ltspb.AttemptOutcome_ATTEMPT_OUTCOME_EXCEPTION
+	return hasFailed && end.GetEndCause() != ltspb.EndCause_END_CAUSE_UNKNOWN_MEMBERS
 }
 
 // recovering calls code of the application, and turns its panic into an error.

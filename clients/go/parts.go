@@ -4,25 +4,30 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
+	"slices"
 
 	"light-task-scheduler/lts/internal/journal"
-	"light-task-scheduler/lts/ltspb"
+	"light-task-scheduler/lts/internal/ltspb"
 )
 
 const maxParallelParts = 1_000
 
-// Part is a part for Attempt.RunPart or Attempt.RunParts.
-type Part struct {
+// Part is a part for Attempt.RunPart or Attempt.RunParts, whose result has the type R.
+type Part[R any] struct {
 	name string
 	job  *ltspb.Job
 	err  error
 }
 
+// anyPart is a part whose result does not matter.
+type anyPart = Part[NoResult]
+
 // Part returns a part that has the group, key and retries of this type. Its name is unique within its run, and must be
 // the same in each attempt: build it from your own ids.
-func (t JobType[T]) Part(name string, payload T, options ...Option) Part {
+func (t JobType[T]) Part(name string, payload T, options ...Option) Part[NoResult] {
 	job, err := t.childJob(&payload, options)
-	return Part{name, job, err}
+	return anyPart{name, job, err}
 }
 
 // PartsOptions are the settings of one batch.
@@ -33,7 +38,9 @@ type PartsOptions struct {
 }
 
 // EndedParts is a batch whose parts have all ended. Failed parts fail the run, unless its handler calls Failed or Results.
-type EndedParts struct {
+type EndedParts[R any] struct{ endedBatch }
+
+type endedBatch struct {
 	failed       int
 	parts        *attemptParts
 	batch, token string
@@ -42,7 +49,7 @@ type EndedParts struct {
 }
 
 // PartResult is the end of one part.
-type PartResult struct {
+type PartResult[R any] struct {
 	Name, RunID string
 	Succeeded   bool
 	// Message is the result or the error, as text.
@@ -51,10 +58,9 @@ type PartResult struct {
 	Truncated bool
 }
 
-// Decode reads the result into a *string as text, or into any other pointer as JSON. It returns an error for a part
-// that has failed, or whose result was truncated.
-func (p PartResult) Decode(into any) error {
-	return decodeResult("part "+p.Name, p.Succeeded, p.Message, into)
+// Decode returns the result, or an error for a part that has failed or whose result was truncated.
+func (p PartResult[R]) Decode() (R, error) {
+	return decodeResult[R]("part "+p.Name, p.Succeeded, p.Message)
 }
 
 // PartError is what errors.As finds in the error of RunPart for a part that has not succeeded. Returned from the
@@ -68,62 +74,74 @@ type PartError struct {
 func (e *PartError) Error() string { return "part " + e.Part + " failed: " + e.Message }
 
 // RunPart runs one other job, and waits for it without using a slot. It is RunParts with one part, under the name of
-// that part. The result may be nil, a *string for the text, or any other pointer for its JSON.
-func (a *Attempt) RunPart(ctx context.Context, part Part, result any) error {
-	ended, err := a.RunParts(ctx, part.name, []Part{part}, PartsOptions{})
+// that part.
+func (a *Attempt) RunPart[R any](ctx context.Context, part Part[R]) (result R, err error) {
+	ended, err := a.RunParts(ctx, part.name, slices.Values([]Part[R]{part}), PartsOptions{})
 	if err != nil {
-		return err
+		return result, err
 	}
-	ends, err := ended.Results(ctx)
-	switch {
-	case err != nil:
-		return err
-	case len(ends) != 1:
-		return DoNotRetry(fmt.Errorf("lts: part %s has the name of a batch; give it another name", part.name))
-	case !ends[0].Succeeded:
-		return DoNotRetry(&PartError{part.name, ends[0].RunID, ends[0].Message})
-	case result == nil:
-		return nil
+	var ends []PartResult[R]
+	for end, err := range ended.Results(ctx) {
+		if err != nil {
+			return result, err
+		}
+		ends = append(ends, end)
 	}
-	return ends[0].Decode(result)
+	if len(ends) != 1 {
+		return result, DoNotRetry(fmt.Errorf("lts: part %s has the name of a batch; give it another name", part.name))
+	}
+	if !ends[0].Succeeded {
+		return result, DoNotRetry(&PartError{part.name, ends[0].RunID, ends[0].Message})
+	}
+	return ends[0].Decode()
 }
 
 // RunParts runs a batch of parts, and waits for them without using a slot. A later attempt or a rerun that gives a name
 // again finds the first part, so only open work runs. The outcome covers every part that was ever given to this batch.
 // Failed parts fail the run, unless the handler calls Failed or Results. Return an error of RunParts from the handler.
-func (a *Attempt) RunParts(ctx context.Context, batch string, parts []Part, options PartsOptions) (EndedParts, error) {
-	if run := a.durable.Load(); run != nil {
-		return run.runParts(ctx, batch, parts, options)
+// It reads the parts as it needs them, so they may come from a cursor. For a slice, pass slices.Values(parts).
+func (a *Attempt) RunParts[R any](ctx context.Context, batch string, parts iter.Seq[Part[R]], options PartsOptions) (EndedParts[R], error) {
+	run := a.runBatch
+	if durable := a.durable.Load(); durable != nil {
+		run = durable.runParts
 	}
-	if err := a.checkBatch(batch, parts, options); err != nil {
-		return EndedParts{}, DoNotRetry(err)
+	untyped := func(yield func(anyPart) bool) { parts(func(part Part[R]) bool { return yield(anyPart(part)) }) }
+	ended, err := run(ctx, batch, untyped, options)
+	return EndedParts[R]{ended}, err
+}
+
+// invalidBatchError is a mistake in the arguments of RunParts.
+type invalidBatchError struct{ error }
+
+func (e invalidBatchError) Unwrap() error { return e.error }
+
+func invalidBatch(err error) error { return DoNotRetry(invalidBatchError{err}) }
+
+func (a *Attempt) runBatch(ctx context.Context, batch string, parts iter.Seq[anyPart], options PartsOptions) (endedBatch, error) {
+	if err := a.checkBatch(batch, options); err != nil {
+		return endedBatch{}, invalidBatch(err)
 	}
 	return a.parts.runBatch(ctx, batch, parts, options.MaxParallel)
 }
 
-// checkBatch checks all parts before the first is sent, so that an invalid one starts no work.
-func (a *Attempt) checkBatch(batch string, parts []Part, options PartsOptions) error {
+func (a *Attempt) checkBatch(batch string, options PartsOptions) error {
 	if a.parts == nil {
 		return errors.New("lts: RunParts needs a scheduler; in a test, use ltstest.Start")
 	}
-	if isPlainPart(a.Fields) {
+	if isPlainPart(a.job) {
 		return errors.New("lts: a shard or a part without a job type cannot wait for parts")
 	}
 	if options.MaxParallel < 0 || options.MaxParallel > maxParallelParts {
 		return require(false, "MaxParallel", options.MaxParallel, "1 to 1000")
 	}
-	if err := checkName("the name of a batch", batch); err != nil {
-		return err
+	return checkName("the name of a batch", batch)
+}
+
+func checkPart(part anyPart) error {
+	if part.err != nil {
+		return fmt.Errorf("lts: part %s: %w", part.name, part.err)
 	}
-	for _, part := range parts {
-		if err := checkName("the name of a part", part.name); err != nil {
-			return err
-		}
-		if part.err != nil {
-			return fmt.Errorf("lts: part %s: %w", part.name, part.err)
-		}
-	}
-	return nil
+	return checkName("the name of a part", part.name)
 }
 
 // isPlainPart reports whether the parts of a job would belong to the run around it.
@@ -134,33 +152,37 @@ func checkName(subject, name string) error {
 }
 
 // Failed counts the parts that did not succeed.
-func (e EndedParts) Failed() int {
+func (e EndedParts[R]) Failed() int {
 	e.markRead()
 	return e.failed
 }
 
-func (e EndedParts) markRead() {
+func (e endedBatch) markRead() {
 	if e.failed > 0 {
 		e.parts.failures.Read(e.batch, e.failed)
 	}
 }
 
-// Results reads the ends of all parts, in the order in which their names were first stored. Call it in the handler.
-func (e EndedParts) Results(ctx context.Context) ([]PartResult, error) {
-	e.markRead()
-	var results []PartResult
-	for token := e.token; token != ""; {
-		page, err := e.parts.read(ctx, &ltspb.ReadBatchRequest{Batch: e.batch, PageToken: token})
-		if err != nil && e.durable != nil {
-			err = e.durable.failedCall(ctx, err)
+// Results yields the ends of all parts page by page, in the order in which their names were first stored. Read it in the
+// handler. An error ends it.
+func (e EndedParts[R]) Results(ctx context.Context) iter.Seq2[PartResult[R], error] {
+	return func(yield func(PartResult[R], error) bool) {
+		e.markRead()
+		for token := e.token; token != ""; {
+			page, err := e.parts.read(ctx, &ltspb.ReadBatchRequest{Batch: e.batch, PageToken: token})
+			if err != nil && e.durable != nil {
+				err = e.durable.failedCall(ctx, err)
+			}
+			if err != nil {
+				yield(PartResult[R]{}, err)
+				return
+			}
+			for _, part := range page.Results {
+				if !yield(PartResult[R]{part.Name, part.InstanceId, part.Succeeded, part.Result, part.Truncated}, nil) {
+					return
+				}
+			}
+			token = page.NextPageToken
 		}
-		if err != nil {
-			return nil, err
-		}
-		for _, part := range page.Results {
-			results = append(results, PartResult{part.Name, part.InstanceId, part.Succeeded, part.Result, part.Truncated})
-		}
-		token = page.NextPageToken
 	}
-	return results, nil
 }

@@ -8,20 +8,12 @@ import (
 	"slices"
 	"strings"
 
-	"light-task-scheduler/lts/ltspb"
+	"light-task-scheduler/lts/internal/ltspb"
 )
 
 // Removed is an option of Define. It lists the members that a handler may drop from a payload, by their names in JSON.
 // A path such as "rows.note" has no indexes of slices and no keys of maps.
-func Removed(paths ...string) Option {
-	return func(j *ltspb.Job) {
-		if j.Workflow == removedProbe {
-			for _, path := range paths {
-				j.Inputs[path] = ""
-			}
-		}
-	}
-}
+func Removed(paths ...string) Option { return Option{removed: paths} }
 
 // PartialPayload is an option of Define. It says that the type reads only a part of its payloads, so that a handler may
 // drop any member.
@@ -29,15 +21,9 @@ func PartialPayload() Option { return Removed(anyMember) }
 
 const anyMember = "*"
 
-// removedProbe marks the job in whose Inputs Removed puts its paths, because an Option can only set fields of a job.
-var removedProbe = &ltspb.Workflow{}
-
 func removedBy(options []Option) (paths []string) {
 	for _, option := range options {
-		probe := &ltspb.Job{Workflow: removedProbe, Inputs: map[string]string{}}
-		if option(probe); probe.Workflow == removedProbe {
-			paths = slices.AppendSeq(paths, maps.Keys(probe.Inputs))
-		}
+		paths = append(paths, option.removed...)
 	}
 	return paths
 }
@@ -68,7 +54,7 @@ func validate[T any](payload *T) error {
 
 // readPayload returns the payload of an attempt, or the error that leaves its job to other workers.
 func readPayload[T any](attempt *Attempt, removed []string) (payload T, err error) {
-	job, typ := attempt.Fields, pointee(reflect.TypeFor[T]())
+	job, typ := attempt.job, pointee(reflect.TypeFor[T]())
 	if raw, ok := any(&payload).(*[]byte); ok {
 		*raw = job.Payload
 		return payload, nil

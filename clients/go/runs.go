@@ -4,9 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
-	"light-task-scheduler/lts/ltspb"
+	"light-task-scheduler/lts/internal/ltspb"
 )
 
 // Run names a submitted job. Store its ID, and get it back with JobType.Run.
@@ -20,6 +21,21 @@ type Run struct {
 	isOnItsWay bool
 }
 
+// AnyRun is a Run or a ResultRun.
+type AnyRun interface{ run() Run }
+
+func (r Run) run() Run { return r }
+
+func (Run) replacedBy(other Run) Run { return other }
+
+// ResultRun is a run whose result has the type R, for Client.Result.
+type ResultRun[R any] struct{ Run }
+
+func (ResultRun[R]) replacedBy(other Run) ResultRun[R] { return ResultRun[R]{other} }
+
+// Returns states the type of the result, for the run of a workflow, of a schedule or of SubmitMany.
+func (r Run) Returns[R any]() ResultRun[R] { return ResultRun[R]{r} }
+
 // prepareSubmit gives a job its id and its trace.
 func prepareSubmit(ctx context.Context, job *ltspb.Job, now time.Time) Run {
 	countDelayFrom(now, job)
@@ -28,7 +44,9 @@ func prepareSubmit(ctx context.Context, job *ltspb.Job, now time.Time) Run {
 	return Run{ID: job.InstanceId, group: job.NodeGroup, requestID: job.GetRequestId()}
 }
 
-func (c *Client) submit(ctx context.Context, job *ltspb.Job) (Run, error) {
+func (c *Client) submit(ctx context.Context, job *ltspb.Job) (_ Run, err error) {
+	ctx, span := startSendSpan(ctx, job)
+	defer func() { endSendSpan(span, job.InstanceId, err) }()
 	run := prepareSubmit(ctx, job, c.now())
 	var reply ltspb.SubmitJobResponse
 	if err := c.call(ctx, "/lts.v1.JobService/SubmitJob", &ltspb.SubmitJobRequest{Job: job}, &reply); err != nil {
@@ -70,33 +88,43 @@ func (c *Client) followingSubmit(ctx context.Context, run Run, call func(Run) er
 }
 
 // Wait waits for the end of a run, also through outages, and returns a RunError unless it has succeeded.
-// The result may be nil, a *string for the text, or any other pointer for its JSON.
 // All waits of a client share one stream, so thousands of them may be open at once.
-func (c *Client) Wait(ctx context.Context, run Run, result any) error {
-	instance, err := c.ends.await(ctx, run)
+func (c *Client) Wait(ctx context.Context, run AnyRun) error {
+	_, err := c.awaitSuccess(ctx, run.run())
+	return err
+}
+
+// Result is Wait, and returns the result.
+func (c *Client) Result[R any](ctx context.Context, run ResultRun[R]) (result R, err error) {
+	instance, err := c.awaitSuccess(ctx, run.Run)
 	if err != nil {
-		return err
+		return result, err
 	}
-	if instance.State != ltspb.InstanceState_INSTANCE_STATE_SUCCEEDED {
-		return &RunError{instance}
+	if instance.Truncated {
+		return result, fmt.Errorf("lts: run %s has succeeded, but its result was truncated", run.ID)
 	}
-	if instance.Truncated && result != nil {
-		return fmt.Errorf("lts: run %s has succeeded, but its result was truncated", run.ID)
+	return decodeText[R](instance.Message)
+}
+
+func (c *Client) awaitSuccess(ctx context.Context, run Run) (*ltspb.Instance, error) {
+	instance, err := c.ends.await(ctx, run)
+	if err == nil && instance.State != ltspb.InstanceState_INSTANCE_STATE_SUCCEEDED {
+		err = &RunError{instance}
 	}
-	return decodeText(instance.Message, result)
+	return instance, err
 }
 
 // Cancel cancels a run. The outcome tells whether it had ended before.
-func (c *Client) Cancel(ctx context.Context, run Run) (ltspb.CancelOutcome, error) {
-	return c.cancel(ctx, run, false)
+func (c *Client) Cancel(ctx context.Context, run AnyRun) (CancelOutcome, error) {
+	return c.cancel(ctx, run.run(), false)
 }
 
 // CancelWithoutHandlers is Cancel, after which no handler of OnCancel or OnFailure runs.
-func (c *Client) CancelWithoutHandlers(ctx context.Context, run Run) (ltspb.CancelOutcome, error) {
-	return c.cancel(ctx, run, true)
+func (c *Client) CancelWithoutHandlers(ctx context.Context, run AnyRun) (CancelOutcome, error) {
+	return c.cancel(ctx, run.run(), true)
 }
 
-func (c *Client) cancel(ctx context.Context, run Run, skipsHandlers bool) (ltspb.CancelOutcome, error) {
+func (c *Client) cancel(ctx context.Context, run Run, skipsHandlers bool) (CancelOutcome, error) {
 	request := &ltspb.CancelJobRequest{
 		InstanceId: run.ID, NodeGroup: run.group, RequestId: run.requestID, SkipHandlers: skipsHandlers,
 	}
@@ -105,5 +133,8 @@ func (c *Client) cancel(ctx context.Context, run Run, skipsHandlers bool) (ltspb
 	err := c.followingSubmit(ctx, run, func(Run) error {
 		return c.call(ctx, "/lts.v1.JobService/CancelJob", request, &reply)
 	})
-	return reply.Outcome, err
+	if err != nil {
+		return "", err
+	}
+	return CancelOutcome(strings.TrimPrefix(reply.Outcome.String(), "CANCEL_OUTCOME_")), nil
 }

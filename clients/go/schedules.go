@@ -2,13 +2,12 @@ package lts
 
 import (
 	"context"
-	"maps"
-	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
-	"light-task-scheduler/lts/ltspb"
+	"light-task-scheduler/lts/internal/ltspb"
 )
 
 // Schedule is a declaration made by JobType.Schedule.
@@ -36,76 +35,47 @@ type ApplyOptions struct {
 
 // Applied is the outcome of Client.ApplySchedules.
 type Applied struct {
-	Changes []*ltspb.DefinitionChange
+	// Changes has an entry for each schedule, and for each that was deleted.
+	Changes []Change
 	// Superseded is true if a higher revision has been applied.
 	Superseded bool
 }
 
+// Change is what ApplySchedules has done with one schedule.
+type Change struct {
+	Group, TaskID string
+	// Outcome is CREATED, CHANGED, DELETED, UNCHANGED or ENDED.
+	Outcome string
+	// KeptFields has the fields that an operator has edited, and that still differ from their declaration.
+	ChangedFields, KeptFields []string
+}
+
 // ApplySchedules makes these the only schedules of an owner, in all groups. Each replica may call it at its start.
 func (c *Client) ApplySchedules(ctx context.Context, options ApplyOptions, schedules ...Schedule) (Applied, error) {
-	revision := options.Revision
-	if revision < 1 {
-		return Applied{}, &Error{Reason: "INVALID_ARGUMENT", Message: "the revision must be at least 1"}
-	}
 	if _, isBool := options.KeepEdits.(bool); !isBool && options.KeepEdits != nil {
 		return Applied{}, &Error{Reason: "INVALID_ARGUMENT", Message: "KeepEdits must be true or false"}
 	}
-	jobs := map[string][]*ltspb.Job{}
+	request := &ltspb.ApplyAllRequest{Owner: options.Owner, Revision: &options.Revision, KeepEdits: new(options.KeepEdits != false)}
 	for _, each := range schedules {
 		job, err := each.jobAt(c.now())
 		if err != nil {
 			return Applied{}, err
 		}
-		jobs[job.NodeGroup] = append(jobs[job.NodeGroup], job)
+		request.Jobs = append(request.Jobs, job)
 	}
-	a := applier{client: c, ApplyOptions: options}
-	own, known := slices.Sorted(maps.Keys(jobs)), a.listGroups(ctx)
-	// New groups are claimed with revision 0 before the second look, so one of two replicas sees the other.
-	for _, group := range own {
-		if !slices.Contains(known, group) {
-			a.send(ctx, &ltspb.ApplyDefinitionsRequest{NodeGroup: group, KeepUnlisted: true})
-		}
+	var reply ltspb.ApplyAllResponse
+	err := c.call(ctx, "/lts.v1.ScheduleService/ApplyAll", request, &reply)
+	applied := Applied{Superseded: reply.Superseded}
+	for _, each := range reply.Changes {
+		outcome := strings.TrimPrefix(each.Outcome.String(), "DEFINITION_OUTCOME_")
+		applied.Changes = append(applied.Changes, Change{each.NodeGroup, each.Name, outcome, each.ChangedFields, each.KeptFields})
+		c.logWarnings(ctx, each.Name, each.Warnings)
 	}
-	a.listGroups(ctx)
-	for _, group := range own {
-		a.send(ctx, &ltspb.ApplyDefinitionsRequest{NodeGroup: group, Revision: revision, Jobs: jobs[group]})
-	}
-	for _, group := range a.listGroups(ctx) {
-		if jobs[group] == nil {
-			a.send(ctx, &ltspb.ApplyDefinitionsRequest{NodeGroup: group, Revision: revision})
-		}
-	}
-	return a.Applied, a.err
+	return applied, err
 }
 
-// applier makes no further call after an error or a higher revision.
-type applier struct {
-	Applied
-	ApplyOptions
-	client *Client
-	err    error
-}
-
-func (a *applier) listGroups(ctx context.Context) (names []string) {
-	if a.err != nil || a.Superseded {
-		return nil
+func (c *Client) logWarnings(ctx context.Context, taskID string, warnings []string) {
+	for _, warning := range warnings {
+		c.log.WarnContext(ctx, "lts: "+warning, "schedule", taskID)
 	}
-	var reply ltspb.ListAppliedGroupsResponse
-	request := &ltspb.ListAppliedGroupsRequest{Owner: a.Owner}
-	a.err = a.client.call(ctx, "/lts.v1.ScheduleService/ListAppliedGroups", request, &reply)
-	for _, group := range reply.Groups {
-		names = append(names, group.NodeGroup)
-		a.Superseded = a.Superseded || group.Revision > a.Revision
-	}
-	return names
-}
-
-func (a *applier) send(ctx context.Context, request *ltspb.ApplyDefinitionsRequest) {
-	if a.err != nil || a.Superseded {
-		return
-	}
-	var reply ltspb.ApplyDefinitionsResponse
-	request.Owner, request.KeepEdits = a.Owner, a.KeepEdits != false
-	a.err = a.client.call(ctx, "/lts.v1.ScheduleService/ApplyDefinitions", request, &reply)
-	a.Changes, a.Superseded = append(a.Changes, reply.Changes...), reply.Superseded && request.Revision > 0
 }

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"light-task-scheduler/lts/ltspb"
+	"light-task-scheduler/lts/internal/ltspb"
 )
 
 const goodbyeTimeout = 2 * time.Second

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"light-task-scheduler/lts/ltspb"
+	"light-task-scheduler/lts/internal/ltspb"
 )
 
 // State is the state of a run.
@@ -28,11 +28,16 @@ const (
 	Discarded  State = "DISCARDED"
 )
 
+// CancelOutcome is what a cancel has done.
+type CancelOutcome string
+
 // The outcomes of Client.Cancel.
 const (
-	OutcomeCancelled    = ltspb.CancelOutcome_CANCEL_OUTCOME_CANCELLED
-	OutcomeCancelling   = ltspb.CancelOutcome_CANCEL_OUTCOME_CANCELLING
-	OutcomeAlreadyEnded = ltspb.CancelOutcome_CANCEL_OUTCOME_ALREADY_ENDED
+	OutcomeCancelled    CancelOutcome = "CANCELLED"
+	OutcomeCancelling   CancelOutcome = "CANCELLING"
+	OutcomeAlreadyEnded CancelOutcome = "ALREADY_ENDED"
+	// OutcomeStoredLocally is for a job that a gateway still keeps, and will not send.
+	OutcomeStoredLocally CancelOutcome = "STORED_LOCALLY"
 )
 
 // RunResult is the end of a run, as Client.ReceiveResults gives it.
@@ -48,9 +53,9 @@ type RunResult struct {
 	EndedAt time.Time
 }
 
-// Decode reads the result into a *string as text, or into any other pointer as JSON. Only a success has a result.
-func (r RunResult) Decode(into any) error {
-	return decodeResult("run "+r.RunID, r.State == Succeeded, r.Message, into)
+// Decode returns the result: as text for a string, and otherwise from its JSON. Only a success has a result.
+func (r RunResult) Decode[T any]() (T, error) {
+	return decodeResult[T]("run "+r.RunID, r.State == Succeeded, r.Message)
 }
 
 // RunStatus is a run at one moment.
@@ -68,7 +73,8 @@ type RunStatus struct {
 type PartCounts struct{ Total, Succeeded, Failed int }
 
 // Status returns the state and the progress of a run, without waiting.
-func (c *Client) Status(ctx context.Context, run Run) (RunStatus, error) {
+func (c *Client) Status(ctx context.Context, of AnyRun) (RunStatus, error) {
+	run := of.run()
 	instance, err := c.getInstance(ctx, &ltspb.GetInstanceRequest{
 		InstanceId: run.ID, NodeGroup: run.group, RequestId: run.requestID, WithoutPayload: true, WithParts: new(true),
 	})
@@ -79,7 +85,7 @@ func (c *Client) Status(ctx context.Context, run Run) (RunStatus, error) {
 }
 
 // Status returns the ended run, with its state and its error.
-func (e *RunError) Status() RunStatus { return statusOf(e.Instance) }
+func (e *RunError) Status() RunStatus { return statusOf(e.instance) }
 
 func statusOf(run *ltspb.Instance) RunStatus {
 	job, parts := run.GetJob(), run.GetParts()
@@ -110,12 +116,12 @@ func timeOf(milliseconds int64) time.Time {
 	return time.UnixMilli(milliseconds)
 }
 
-func decodeResult(subject string, hasSucceeded bool, text string, into any) error {
+func decodeResult[T any](subject string, hasSucceeded bool, text string) (value T, err error) {
 	if !hasSucceeded {
-		return fmt.Errorf("lts: %s has no result, because it has not succeeded: %.200s", subject, text)
+		return value, fmt.Errorf("lts: %s has no result, because it has not succeeded: %.200s", subject, text)
 	}
-	if isTruncatedResult(text) {
-		return DoNotRetry(fmt.Errorf("lts: the result of %s was truncated", subject))
+	if _, isUnread := any(value).(NoResult); !isUnread && isTruncatedResult(text) {
+		return value, DoNotRetry(fmt.Errorf("lts: the result of %s was truncated", subject))
 	}
-	return decodeText(text, into)
+	return decodeText[T](text)
 }

@@ -2,13 +2,15 @@ package lts
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
-	"light-task-scheduler/lts/ltspb"
+	"light-task-scheduler/lts/internal/ltspb"
 )
 
 // stringItem is the content type of an item of a list that is a string.
@@ -37,6 +39,74 @@ func (t JobType[T]) StepWithInput(name string, input Step, options ...Option) St
 func (t JobType[T]) StepForEach(name string, list Step, options ...Option) Step {
 	job, err := t.childJob(nil, options)
 	return Step{&ltspb.Step{Name: name, Job: job, ForEach: &ltspb.ForEach{Step: list.step.GetName()}}, err}.After(list)
+}
+
+// PauseStep returns a step that waits for a time, without a slot.
+func PauseStep(name string, length time.Duration) Step {
+	return waitStep(name, &ltspb.Wait{Timeout: milliseconds(length)})
+}
+
+// SignalStep returns a step that waits for a signal to its workflow, whose value is its result. It fails after the timeout.
+// 0 means 366 days.
+func SignalStep(name, signal string, timeout time.Duration) Step {
+	return waitStep(name, &ltspb.Wait{Signal: signal, Timeout: milliseconds(timeout)})
+}
+
+// ApprovalStep returns a step that waits until a person answers the question, in the console or by Client.Approve. It fails
+// after a rejection or the timeout. 0 means 366 days.
+func ApprovalStep(name, question string, timeout time.Duration) Step {
+	return waitStep(name, &ltspb.Wait{Approval: true, Text: question, Timeout: milliseconds(timeout)})
+}
+
+func waitStep(name string, wait *ltspb.Wait) Step {
+	return Step{step: &ltspb.Step{Name: name, Job: &ltspb.Job{Type: "lts.wait", Wait: wait}}}
+}
+
+// Condition compares a value in the JSON result of a step. Its path is such as "report.rows", or empty for the whole result.
+type Condition struct{ condition *ltspb.Condition }
+
+// Equals holds if the value at the path is this one.
+func Equals[T ~string | ~bool | ~int | ~int64 | ~float64](path string, value T) Condition {
+	text, _ := json.Marshal(value)
+	// A string is compared without its quotes.
+	plain := string(text)
+	_ = json.Unmarshal(text, &plain)
+	return Condition{&ltspb.Condition{Path: path, Equals: &plain}}
+}
+
+// Above holds if the value at the path is a larger number.
+func Above(path string, bound float64) Condition {
+	return Condition{&ltspb.Condition{Path: path, Above: &bound}}
+}
+
+// Below holds if the value at the path is a smaller number.
+func Below(path string, bound float64) Condition {
+	return Condition{&ltspb.Condition{Path: path, Below: &bound}}
+}
+
+// AfterIf starts the step when another has succeeded with a result for which all conditions hold. Otherwise it is skipped.
+func (s Step) AfterIf(other Step, conditions ...Condition) Step {
+	return s.After(other).with(func(step *ltspb.Step) {
+		edge := step.After[len(step.After)-1]
+		for _, each := range conditions {
+			edge.Conditions = append(edge.Conditions, each.condition)
+		}
+	})
+}
+
+// Undoes says that the step takes back the work of these steps, or of any earlier ones. A workflow in which it runs fails.
+func (s Step) Undoes(steps ...Step) Step {
+	return s.with(func(step *ltspb.Step) {
+		step.Undoes = new(true)
+		for _, each := range steps {
+			step.UndoneSteps = append(step.UndoneSteps, each.step.GetName())
+		}
+	})
+}
+
+// UndoesNothing says that a step which handles a failure takes back no work, so that a retry may keep that work.
+func (s Step) UndoesNothing() Step {
+	return s.with(func(step *ltspb.Step) { step.Undoes, step.UndoneSteps = new(false), nil })
 }
 
 // After starts the step when all these steps have succeeded.
@@ -100,6 +170,9 @@ func (t JobType[T]) childJob(payload *T, options []Option) (job *ltspb.Job, err 
 	}
 	clearRunFields(job)
 	addOwnOptions(job, options)
+	if slices.ContainsFunc(options, isUndoes) {
+		err = cmp.Or(err, errUndoesOfJob)
+	}
 	given := proto.CloneOf(job)
 	if clearRunFields(job); !proto.Equal(job, given) {
 		err = errors.Join(err, &Error{Reason: "INVALID_ARGUMENT", Message: "a step or part cannot have an id, a delay, " +
@@ -114,5 +187,7 @@ func clearRunFields(job *ltspb.Job) {
 	job.TriggerTime, job.Delay = 0, nil
 	job.NeedFeedback, job.SubmitNodeGroup = false, ""
 	job.CronExpression, job.TimeZone, job.RepeatInterval, job.RepeatCount = "", "", 0, 0
-	job.BlockingPolicy, job.RelyOnPrevCycle = nil, nil
+	job.BlockingPolicy, job.RelyOnPrevCycle, job.MisfirePolicy = nil, nil, nil
+	job.RepeatMode, job.StartTime, job.EndTime = 0, 0, 0
+	job.Calendar, job.DataPeriod = nil, nil
 }

@@ -8,7 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"light-task-scheduler/lts/ltspb"
+	"light-task-scheduler/lts/internal/ltspb"
 )
 
 // NewJob is a job that JobType.Job has made, for Client.SubmitMany.
@@ -35,8 +35,13 @@ func (e *BatchError) Unwrap() []error {
 
 // SubmitMany submits jobs in few calls, and returns a run for each, in order. It is not atomic: an invalid job does not
 // affect the others, and a BatchError tells which jobs are durable.
-func (c *Client) SubmitMany(ctx context.Context, jobs []NewJob) ([]Run, error) {
+func (c *Client) SubmitMany(ctx context.Context, jobs []NewJob) (_ []Run, err error) {
 	s := submission{client: c, jobs: make([]*ltspb.Job, len(jobs)), runs: make([]Run, len(jobs)), errors: make([]error, len(jobs))}
+	for at, each := range jobs {
+		s.jobs[at] = each.job
+	}
+	ctx, span := startSendSpan(ctx, s.jobs...)
+	defer func() { endSendSpan(span, "", err) }()
 	var valid []int
 	for at, each := range jobs {
 		if s.errors[at] = s.prepare(ctx, at, each); s.errors[at] == nil {

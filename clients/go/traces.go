@@ -1,30 +1,102 @@
 package lts
 
 import (
+	"cmp"
 	"context"
+	"strings"
 
+	"go.opentelemetry.io/otel"
+	"go.opentelemetry.io/otel/attribute"
+	"go.opentelemetry.io/otel/baggage"
+	"go.opentelemetry.io/otel/codes"
 	"go.opentelemetry.io/otel/propagation"
 	"go.opentelemetry.io/otel/trace"
 
-	"light-task-scheduler/lts/ltspb"
+	"light-task-scheduler/lts/internal/ltspb"
 )
 
-// injectTrace gives a job the trace of its submitter, unless it has its own.
+const maxStatusBytes = 200
+
+// w3c is the form of the context in a job, whichever propagator the application uses.
+var w3c = propagation.NewCompositeTextMapPropagator(propagation.TraceContext{}, propagation.Baggage{})
+
+// injectTrace gives a job the trace and the baggage of its submitter, unless it has its own.
 func injectTrace(ctx context.Context, job *ltspb.Job) {
+	headers := propagation.MapCarrier{}
+	w3c.Inject(ctx, headers)
+	job.Baggage = cmp.Or(job.Baggage, headers["baggage"])
 	if job.TraceParent == "" {
-		headers := propagation.MapCarrier{}
-		propagation.TraceContext{}.Inject(ctx, headers)
 		job.TraceParent, job.TraceState = headers["traceparent"], headers["tracestate"]
 	}
 }
 
-// withTrace returns a context with the trace of a job, or with none. It never keeps that of the worker's start.
-func withTrace(ctx context.Context, job *ltspb.Job) context.Context {
-	ctx = trace.ContextWithSpanContext(ctx, trace.SpanContext{})
-	headers := propagation.MapCarrier{"traceparent": job.TraceParent, "tracestate": job.TraceState}
-	traced := propagation.TraceContext{}.Extract(ctx, headers)
-	if trace.SpanContextFromContext(traced).TraceState().Get("lts") == "link" {
-		return ctx
+func startSpan(ctx context.Context, operation, group string, options ...trace.SpanStartOption) (context.Context, trace.Span) {
+	tracer := otel.Tracer("light-task-scheduler", trace.WithInstrumentationVersion(Version))
+	return tracer.Start(ctx, strings.TrimSpace(operation+" "+group), append(options, trace.WithAttributes(
+		attribute.String("messaging.system", "lts"), attribute.String("messaging.destination.name", group),
+		attribute.String("messaging.operation.name", operation), attribute.String("messaging.operation.type", operation),
+	))...)
+}
+
+// startSendSpan starts the span of a submit. Jobs of several groups have none in its name.
+func startSendSpan(ctx context.Context, jobs ...*ltspb.Job) (context.Context, trace.Span) {
+	group, subject := "", attribute.Int("messaging.batch.message_count", len(jobs))
+	for at, job := range jobs {
+		if at > 0 && job.GetNodeGroup() != group {
+			group = ""
+			break
+		}
+		group = job.GetNodeGroup()
 	}
-	return traced
+	if len(jobs) == 1 {
+		subject = attribute.String("lts.task_id", jobs[0].GetTaskId())
+	}
+	return startSpan(ctx, "send", group, trace.WithSpanKind(trace.SpanKindProducer), trace.WithAttributes(subject))
+}
+
+// endSendSpan ends the span of a submit. The id is empty for many jobs.
+func endSendSpan(span trace.Span, id string, err error) {
+	if id != "" {
+		span.SetAttributes(attribute.String("messaging.message.id", id))
+	}
+	if err != nil {
+		failSpan(span, "REJECTED", err.Error())
+	}
+	span.End()
+}
+
+// startAttemptSpan returns a context with the span and the baggage of an attempt, and never those of the worker's start.
+func startAttemptSpan(ctx context.Context, task *ltspb.Task) (context.Context, trace.Span) {
+	job := task.Job
+	headers := propagation.MapCarrier{"traceparent": job.TraceParent, "tracestate": job.TraceState, "baggage": job.Baggage}
+	ctx = w3c.Extract(trace.ContextWithSpanContext(baggage.ContextWithoutBaggage(ctx), trace.SpanContext{}), headers)
+	submit := trace.SpanContextFromContext(ctx)
+	if submit.TraceState().Get("lts") == "link" {
+		ctx, submit = trace.ContextWithSpanContext(ctx, trace.SpanContext{}), submit.WithTraceState(trace.TraceState{})
+	}
+	return startSpan(ctx, "process", job.NodeGroup,
+		trace.WithSpanKind(trace.SpanKindConsumer), trace.WithLinks(trace.Link{SpanContext: submit}),
+		trace.WithAttributes(
+			attribute.String("messaging.message.id", task.InstanceId), attribute.String("lts.task_id", job.TaskId),
+			attribute.String("lts.type", cmp.Or(job.Type, "default")), attribute.Int("lts.attempt", int(task.Attempt)),
+		))
+}
+
+func endAttemptSpan(span trace.Span, end *ltspb.EndTaskRequest) {
+	outcome := strings.TrimPrefix(end.Outcome.String(), "ATTEMPT_OUTCOME_")
+	if end.GetEndCause() == ltspb.EndCause_END_CAUSE_TIMED_OUT {
+		outcome = "TIMED_OUT"
+	}
+	span.SetAttributes(attribute.String("lts.outcome", outcome))
+	if isFailure(end) {
+		failSpan(span, outcome, end.Message)
+	}
+	span.End()
+}
+
+// failSpan keeps only the first line of the message, because further ones have stacks.
+func failSpan(span trace.Span, errorType, message string) {
+	line, _, _ := strings.Cut(message, "\n")
+	span.SetAttributes(attribute.String("error.type", errorType))
+	span.SetStatus(codes.Error, sendable(line, maxStatusBytes))
 }

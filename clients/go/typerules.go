@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"math"
 
-	"light-task-scheduler/lts/ltspb"
+	"light-task-scheduler/lts/internal/ltspb"
 )
 
 // Limit returns the type with limits across all workers of its group, which the worker that handles it declares.
@@ -43,11 +43,4 @@ func addOwnOptions(job *ltspb.Job, options []Option) {
 	if own := applyOptions(&ltspb.Job{}, options); own.OnWorkerLoss == job.OnWorkerLoss && own.MaxRetryTimes == nil {
 		job.MaxRetryTimes = nil
 	}
-}
-
-func applyOptions(job *ltspb.Job, options []Option) *ltspb.Job {
-	for _, option := range options {
-		option(job)
-	}
-	return job
 }

@@ -22,7 +22,7 @@ var cutMark = regexp.MustCompile(`(\((error )?of (?:\d+ bytes|unknown size)\))?â
 
 // decode reads JSON. Numbers in untyped members keep all their digits.
 func decode(data []byte, into any, settings ...func(*json.Decoder)) error {
-	if len(data) == 0 || into == nil {
+	if len(data) == 0 {
 		return nil
 	}
 	// A Decoder alone would accept text after the value.
@@ -59,12 +59,15 @@ func encodeWhole(value any) ([]byte, error) {
 }
 
 // decodeText reads what encodeText has written.
-func decodeText(text string, into any) error {
-	if target, ok := into.(*string); ok {
+func decodeText[T any](text string) (value T, err error) {
+	switch target := any(&value).(type) {
+	case *NoResult:
+	case *string:
 		*target = text
-		return nil
+	default:
+		err = decode([]byte(text), target)
 	}
-	return decode([]byte(text), into)
+	return value, err
 }
 
 // sendable returns the start of a text as valid UTF-8, which protobuf requires.
@@ -83,6 +86,9 @@ func isTruncatedResult(text string) bool {
 func milliseconds(length time.Duration) int64 {
 	return length.Milliseconds() + int64(min(max(length%time.Millisecond, 0), 1))
 }
+
+// millisecondsOf returns 0 for the zero time.
+func millisecondsOf(at time.Time) int64 { return max(at.UnixMilli(), 0) }
 
 // newID returns a UUIDv7.
 func newID() string { return newIDAt(time.Now()) }

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"light-task-scheduler/lts/ltspb"
+	"light-task-scheduler/lts/internal/ltspb"
 )
 
 // WorkerOptions are the settings of a Worker. A zero field has its default.
@@ -34,6 +34,9 @@ type WorkerOptions struct {
 	Tags []string
 	// Release is the version of the application, for display.
 	Release string
+	// OnError gets the error or panic of each attempt that fails or times out. It is not called for a sleep, a RetryAfter
+	// with a retry left, a cancel or a shutdown.
+	OnError func(ctx context.Context, attempt *Attempt, err error)
 }
 
 // Handler runs an attempt of any type.
@@ -62,7 +65,7 @@ func NewWorker(c *Client, group string, options WorkerOptions) *Worker {
 	return &Worker{client: c, group: group, options: options, handlers: map[string]Handler{}}
 }
 
-// Use adds middleware around all handlers, before Run. The first is the outermost.
+// Use adds middleware around all handlers, before Run. The first is the outermost. It gets a panic as an error.
 func (w *Worker) Use(middleware ...func(next Handler) Handler) {
 	w.middleware = append(w.middleware, middleware...)
 }
@@ -77,8 +80,11 @@ func (w *Worker) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	handlers := maps.Clone(w.handlers)
-	for name := range handlers {
+	handlers := map[string]Handler{}
+	for name, handler := range w.handlers {
+		handlers[name] = func(ctx context.Context, attempt *Attempt) error {
+			return recovering(func() error { return handler(ctx, attempt) })
+		}
 		for _, wrap := range slices.Backward(w.middleware) {
 			handlers[name] = wrap(handlers[name])
 		}

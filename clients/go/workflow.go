@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 
-	"light-task-scheduler/lts/ltspb"
+	"light-task-scheduler/lts/internal/ltspb"
 )
 
 const workflowType = "lts.workflow"
 
 // Workflow is a graph of steps, which is submitted and scheduled like a job without a payload. Its result is that of
-// its last step. For max_parallel and the other fields of a workflow, pass an Option of your own.
+// its last step. For max_parallel and the other fields of a workflow, use JobFields.
 type Workflow struct {
 	jobs JobType[[]byte]
 	err  error
@@ -28,7 +28,7 @@ func DefineWorkflow(group, name string, steps ...Step) Workflow {
 			job.Workflow.Steps = append(job.Workflow.Steps, each.step)
 		}
 	}
-	return Workflow{Define[[]byte](group, workflowType, withSteps), err}
+	return Workflow{Define[[]byte](group, workflowType, setting(withSteps)), err}
 }
 
 // Submit is like JobType.Submit.
@@ -59,3 +59,20 @@ func (w Workflow) Schedule(taskID string, options ...Option) Schedule {
 
 // Run returns the run with a stored id.
 func (w Workflow) Run(id string) Run { return w.jobs.Run(id) }
+
+// Approve lets the ApprovalStep with this name succeed. The first decision stays.
+func (c *Client) Approve(ctx context.Context, run AnyRun, step, comment string) error {
+	return c.decide(ctx, run.run(), ltspb.WorkflowChange_WORKFLOW_CHANGE_APPROVE, step, comment)
+}
+
+// Reject lets the ApprovalStep with this name fail. The first decision stays.
+func (c *Client) Reject(ctx context.Context, run AnyRun, step, comment string) error {
+	return c.decide(ctx, run.run(), ltspb.WorkflowChange_WORKFLOW_CHANGE_REJECT, step, comment)
+}
+
+func (c *Client) decide(ctx context.Context, run Run, change ltspb.WorkflowChange, step, comment string) error {
+	return c.followingSubmit(ctx, run, func(run Run) error {
+		request := &ltspb.ChangeWorkflowRequest{InstanceId: run.ID, NodeGroup: run.group, Change: change, Step: step, Comment: comment}
+		return c.call(ctx, "/lts.v1.JobService/ChangeWorkflow", request, &ltspb.ChangeWorkflowResponse{})
+	})
+}

@@ -44,7 +44,7 @@ func main() {
 	client, _ := lts.NewClient(os.Args[1], lts.ClientOptions{})
 	orders, carts := lts.NewWorker(client, "orders-go", lts.WorkerOptions{}), lts.NewWorker(client, "carts-go", lts.WorkerOptions{})
 	lts.Define[string]("orders-go", "order").HandleDurable(orders, order)
-	lts.Define[string]("carts-go", "cart").HandleDurable(carts, cart)
+	lts.Define[string]("carts-go", "cart").Returns[string]().HandleDurable(carts, cart)
 	go orders.Run(context.Background())
 	carts.Run(context.Background())
 }

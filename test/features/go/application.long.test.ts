@@ -80,3 +80,18 @@ it.each(['postgres', 'mariadb'] as const)('database/sql on %s submits only the j
   const output = await new Program(program, [...source, server.addresses.grpc]).result();
   expect(output.match(/^ran .*/gm)).toEqual(['ran 订单😀 committed']);
 });
+
+it('a job has the trace and baggage of its request, and its failure reaches Sentry with its error', async () => {
+  const program = await build('observed', readFileSync(join(packageRoot, 'test/features/go/observed.go'), 'utf8'));
+  const server = new Server();
+  onTestFinished(() => server.close());
+  await server.start();
+  const lines = (await new Program(program, [server.addresses.grpc]).result()).split('\n');
+  const events = lines.filter((line) => line.includes('"exception":')).map((line): unknown => JSON.parse(line));
+  expect(events).toMatchObject([{ exception: [{ type: 'main.declinedError', value: 'declined for 客户 7' }] }]);
+  expect(lines.filter((line) => line.startsWith('span ')).toSorted()).toEqual([
+    'span request > send shop: Unset',
+    'span send shop > process shop: Error',
+    'span send shop > process shop: Unset',
+  ]);
+}, 900_000);

@@ -29,11 +29,11 @@ func main() {
 
 	worker := lts.NewWorker(client, "notes", lts.WorkerOptions{Slots: 1})
 	note.Handle(worker, func(_ context.Context, job *lts.Job[string]) error {
-		fmt.Println("ran", job.Fields.TaskId, job.Payload)
+		fmt.Println("ran", job.TaskID, job.Payload)
 		return nil
 	})
 	go worker.Run(ctx)
-	must(0, client.Wait(ctx, run, nil))
+	must(0, client.Wait(ctx, run))
 }
 
 func must[T any](value T, err error) T {

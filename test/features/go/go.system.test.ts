@@ -20,7 +20,7 @@ import { exampleOf, Program } from '../../harness/libraries/programs.ts';
 import { describeValues } from '../../harness/libraries/values/suite.ts';
 
 const suite = new Suite();
-const programSources = ['program.go', 'program_steps.go'].map((name) =>
+const programSources = ['program.go', 'program_steps.go', 'program_operations.go'].map((name) =>
   join(packageRoot, 'test/harness/libraries/conformance', name),
 );
 const testSource = join(packageRoot, 'test/features/go/module_test.go');
@@ -44,8 +44,8 @@ it('the Go module passes go vet and gofmt, marks its stubs, and has the version 
   const gofmt = join((await go('env', 'GOROOT')).trim(), 'bin/gofmt');
   expect(await new Program(gofmt, ['-l', goFolder, join(packageRoot, 'test')]).result()).toBe('');
   const read = (name: string): string => readFileSync(join(goFolder, name), 'utf8');
-  for (const name of readdirSync(join(goFolder, 'ltspb')))
-    expect(read(`ltspb/${name}`)).toMatch(/^\/\/ Code generated .* DO NOT EDIT\.$/m);
+  for (const name of readdirSync(join(goFolder, 'internal/ltspb')))
+    expect(read(`internal/ltspb/${name}`)).toMatch(/^\/\/ Code generated .* DO NOT EDIT\.$/m);
   expect(read('doc.go')).toContain(`Version = "${version}"`);
   expect(read('LICENSE')).toBe(read('../../LICENSE'));
 }, 900_000);
@@ -58,7 +58,7 @@ it('the stubs of the Go module are those of the contract; after a change: npm ru
   });
   const filesOf = (folder: string): string[][] =>
     readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), 'utf8')]);
-  expect(filesOf(join(goFolder, 'ltspb'))).toEqual(filesOf(fresh));
+  expect(filesOf(join(goFolder, 'internal/ltspb'))).toEqual(filesOf(fresh));
 }, 900_000);
 
 it('the Go module passes its own tests under the race detector', async () => {
@@ -71,6 +71,10 @@ it('the Go module passes its own tests under the race detector', async () => {
   for (const type of ['fields', 'optional', 'empty', 'bytes'])
     expect(await logOf('job', `TestNoPayload-${type}`)).toEqual([]);
   expect(await logOf('plain')).toEqual(['begun a=1 g.b=2']);
+  const jobOf = async (task_id: string): Promise<unknown> =>
+    (await suite.client.get({ task_id, node_group: 'TestSubmit' })).job;
+  expect(await jobOf('a')).toMatchObject({ priority: 0, title: 'T' });
+  expect(await jobOf('backoff')).toMatchObject({ retry_policy: { law: 'RETRY_LAW_EXPONENTIAL', delay: 1_000 } });
   await eventually(async () => !(await suite.lts('feedback', 'list', '--json')).includes('TestReceive'));
 });
 
@@ -110,6 +114,7 @@ describeConformance({
   env,
   transport: 'grpc',
   abilities: [
+    'operates',
     'outcomes',
     'typed',
     'checkpoints',

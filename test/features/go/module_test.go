@@ -18,12 +18,11 @@ import (
 	"time"
 
 	"go.opentelemetry.io/otel/trace"
-	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoregistry"
+	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"light-task-scheduler/lts"
-	"light-task-scheduler/lts/ltspb"
 )
 
 // The deadline replaces the 30 s of each call, which a busy machine could exceed.
@@ -54,47 +53,44 @@ func contains(t *testing.T, got any, want string) {
 }
 
 // serve starts a worker in the test's group, and returns its job type and a function that shuts it down.
-func serve[T any](t *testing.T, o lts.WorkerOptions, h func(context.Context, *lts.Job[T]) error) (lts.JobType[T], func() error) {
+func serve[T, R any](t *testing.T, o lts.WorkerOptions, h func(context.Context, *lts.Job[T]) (R, error)) (lts.JobType[T], func() error) {
 	kind, worker := lts.Define[T](t.Name(), "job"), lts.NewWorker(client, t.Name(), o)
-	kind.Handle(worker, h)
+	kind.Returns[R]().Handle(worker, h)
 	running, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- worker.Run(running) }()
 	return kind, func() error { cancel(); return <-ended }
 }
 
-func resultOf(run lts.Run, err error) (text string) {
-	if err := client.Wait(ctx, must(run, err), &text); err != nil {
+func resultOf(run lts.Run, err error) string {
+	text, err := client.Result(ctx, must(run, err).Returns[string]())
+	if err != nil {
 		return err.Error()
 	}
 	return text
 }
 
-func echo[T any](_ context.Context, job *lts.Job[T]) error {
-	job.SetResult(job.Payload)
-	return nil
+func echo[T any](_ context.Context, job *lts.Job[T]) (any, error) {
+	return job.Payload, nil
 }
 
 func TestPayloads(t *testing.T) {
 	t.Parallel()
 	kind, _ := serve(t, lts.WorkerOptions{}, echo[map[string]any])
-	var result struct{ Total json.Number }
 	run := must(kind.Submit(ctx, client, map[string]any{"Total": json.Number("12345678901234567890.10")}))
-	equal(t, client.Wait(ctx, run, &result), "<nil>")
-	equal(t, result.Total, "12345678901234567890.10")
+	equal(t, must(client.Result(ctx, run.Returns[struct{ Total json.Number }]())).Total, "12345678901234567890.10")
 	for _, wrong := range []string{"7", "{} x"} {
 		run = must(lts.Define[[]byte](t.Name(), "job", lts.Retries(5)).Submit(ctx, client, []byte(wrong)))
-		failed, _ := errors.AsType[*lts.RunError](client.Wait(ctx, run, nil))
+		failed, _ := errors.AsType[*lts.RunError](client.Wait(ctx, run))
 		contains(t, failed, "the payload does not fit")
-		equal(t, failed.Instance.Attempt, "1")
+		equal(t, failed.Status().Attempt, "1")
 	}
 }
 
 func TestResultAtTheLimit(t *testing.T) {
 	t.Parallel()
-	kind, _ := serve(t, lts.WorkerOptions{}, func(_ context.Context, job *lts.Job[int]) error {
-		job.SetResult(strings.Repeat("x", job.Payload))
-		return nil
+	kind, _ := serve(t, lts.WorkerOptions{}, func(_ context.Context, job *lts.Job[int]) (any, error) {
+		return strings.Repeat("x", job.Payload), nil
 	})
 	var runs []lts.Run
 	for range 5 {
@@ -125,7 +121,7 @@ func TestMembers(t *testing.T) {
 	t.Parallel()
 	kind := lts.Define[invoice](t.Name(), "job", lts.Removed("legacy"))
 	worker := lts.NewWorker(client, t.Name(), lts.WorkerOptions{})
-	kind.Handle(worker, func(_ context.Context, job *lts.Job[invoice]) error { job.SetResult("ran"); return nil })
+	kind.Returns[any]().Handle(worker, func(_ context.Context, job *lts.Job[invoice]) (any, error) { return "ran", nil })
 	go worker.Run(t.Context())
 	equal(t, resultOf(kind.Submit(ctx, client, invoice{Sums: map[string][]computed{"a": {{1, 2}}}})), "ran")
 	raw := lts.Define[[]byte](t.Name(), "job")
@@ -139,13 +135,13 @@ func TestMembers(t *testing.T) {
 	} {
 		contains(t, resultOf(raw.Submit(ctx, client, []byte(text))), want)
 	}
-	whole := func(j *ltspb.Job) { j.WholePayload = true }
+	whole := lts.JobFields(`{"whole_payload": true}`)
 	equal(t, resultOf(raw.Submit(ctx, client, []byte(`{"days":1,"legacy":{"a":1},"Extra":{"any":1}}`), whole)), "ran")
 }
 
 type charge struct {
 	At     time.Time
-	Job    *ltspb.Job
+	Job    *wrapperspb.StringValue
 	cache  string `json:"-"`
 	secret string
 }
@@ -157,7 +153,7 @@ func runStep[T any](ctx context.Context, result T) error {
 
 func TestUnstorableStep(t *testing.T) {
 	t.Parallel()
-	message := &ltspb.Job{Title: "a"}
+	message := wrapperspb.String("a")
 	proto.Size(message)
 	steps := map[string]func(context.Context) error{
 		"charged":        func(ctx context.Context) error { return runStep(ctx, charge{time.Now(), message, "cached", ""}) },
@@ -166,12 +162,12 @@ func TestUnstorableStep(t *testing.T) {
 		"type: chan int": func(ctx context.Context) error { return runStep(ctx, make(chan int)) },
 	}
 	kind, worker := lts.Define[string](t.Name(), "job", lts.Retries(1)), lts.NewWorker(client, t.Name(), lts.WorkerOptions{})
-	kind.HandleDurable(worker, func(ctx context.Context, job *lts.Job[string]) error {
-		if job.SetResult("charged"); steps[job.Payload](ctx) != nil {
+	kind.Returns[any]().HandleDurable(worker, func(ctx context.Context, job *lts.Job[string]) (result any, _ error) {
+		if result = "charged"; steps[job.Payload](ctx) != nil {
 			_, _ = lts.RunStep(ctx, "refund", func(context.Context, string) (int, error) { t.Error("refunded"); return 0, nil })
-			job.SetResult("refunded")
+			result = "refunded"
 		}
-		return nil
+		return result, nil
 	})
 	go worker.Run(t.Context())
 	for want := range steps {
@@ -211,7 +207,7 @@ func withoutPayload[T any](want string) func(*testing.T) {
 	return func(t *testing.T) {
 		group := strings.ReplaceAll(t.Name(), "/", "-")
 		worker := lts.NewWorker(client, group, lts.WorkerOptions{})
-		lts.Define[T](group, "job").Handle(worker, echo[T])
+		lts.Define[T](group, "job").Returns[any]().Handle(worker, echo[T])
 		go worker.Run(t.Context())
 		contains(t, resultOf(lts.Define[[]byte](group, "job").Submit(ctx, client, nil, lts.TaskID("job"))), want)
 	}
@@ -247,20 +243,21 @@ func TestWaitsOfOneRun(t *testing.T) {
 	}
 	brief, cancel := context.WithTimeout(ctx, 50*time.Millisecond)
 	defer cancel()
-	equal(t, client.Wait(brief, run, nil), "context deadline exceeded")
-	contains(t, client.Wait(ctx, lts.Run{ID: "0190c3a0-0000-7000-8000-000000000000"}, nil), "INSTANCE_NOT_FOUND")
-	contains(t, client.Wait(ctx, lts.Run{ID: "\xff"}, nil), "INVALID_ARGUMENT")
+	equal(t, client.Wait(brief, run), "context deadline exceeded")
+	contains(t, client.Wait(ctx, lts.Run{ID: "0190c3a0-0000-7000-8000-000000000000"}), "INSTANCE_NOT_FOUND")
+	contains(t, client.Wait(ctx, lts.Run{ID: "\xff"}), "INVALID_ARGUMENT")
 	closing := must(lts.NewClient(os.Getenv("GATEWAY"), lts.ClientOptions{}))
 	time.AfterFunc(50*time.Millisecond, func() { closing.Close() })
-	contains(t, closing.Wait(ctx, run, nil), "the client is closed")
+	contains(t, closing.Wait(ctx, run), "the client is closed")
 	serve(t, lts.WorkerOptions{}, echo[int])
 	equal(t, []string{<-results, <-results, <-results}, "[7 7 7]")
 }
 
+// go.system.test.ts reads the stored jobs.
 func TestSubmit(t *testing.T) {
 	t.Parallel()
 	kind := lts.Define[int](t.Name(), "job", lts.Delay(time.Hour), lts.Priority(7))
-	first := must(kind.Submit(ctx, client, 1, lts.TaskID("a"), lts.Priority(0), func(j *ltspb.Job) { j.Title = "T" }))
+	first := must(kind.Submit(ctx, client, 1, lts.TaskID("a"), lts.Priority(0), lts.Title("T")))
 	equal(t, must(client.Status(ctx, lts.Run{ID: first.ID})).State, "WAITING")
 	second := must(kind.Submit(ctx, client, 2, lts.TaskID("a")))
 	equal(t, []bool{first.Duplicate, second.Duplicate, second.ID == first.ID}, "[false true true]")
@@ -271,16 +268,11 @@ func TestSubmit(t *testing.T) {
 	once := must(kind.Submit(ctx, client, 1, lts.RequestID("r")))
 	equal(t, must(kind.Submit(ctx, client, 1, lts.RequestID("r"))).ID, once.ID)
 	for _, run := range []lts.Run{once, {ID: first.ID}} {
-		equal(t, must(client.Cancel(ctx, run)), "CANCEL_OUTCOME_CANCELLED")
+		equal(t, must(client.Cancel(ctx, run)), "CANCELLED")
 	}
-	cancelled, _ := errors.AsType[*lts.RunError](client.Wait(ctx, first, nil))
-	equal(t, []any{*cancelled.Instance.Job.Priority, cancelled.Instance.Job.Title}, "[0 T]")
-}
-
-func TestRetryDelayKeepsTheBackoff(t *testing.T) {
-	job := &ltspb.Job{RetryPolicy: &ltspb.RetryPolicy{Law: ltspb.RetryLaw_RETRY_LAW_EXPONENTIAL}}
-	lts.RetryDelay(time.Second)(job)
-	equal(t, []any{job.RetryPolicy.Law, job.RetryPolicy.Delay}, "[RETRY_LAW_EXPONENTIAL 1000]")
+	cancelled, _ := errors.AsType[*lts.RunError](client.Wait(ctx, first))
+	equal(t, cancelled.Status().State, "CANCELLED")
+	must(kind.Submit(ctx, client, 1, lts.TaskID("backoff"), lts.Backoff(time.Minute, time.Hour), lts.RetryDelay(time.Second)))
 }
 
 func TestRefusals(t *testing.T) {
@@ -297,25 +289,24 @@ func TestRefusals(t *testing.T) {
 	contains(t, client.ReceiveResults(ctx, "no group", nil), "submit_node_group")
 	worker := lts.NewWorker(client, "no group", lts.WorkerOptions{})
 	contains(t, worker.Run(ctx), "needs a handler")
-	lts.Define[int]("no group", "job").Handle(worker, echo)
+	lts.Define[int]("no group", "job").Returns[any]().Handle(worker, echo)
 	contains(t, worker.Run(ctx), "INVALID_ARGUMENT")
 	defer func() { contains(t, recover(), `belongs to group "other"`) }()
-	lts.Define[int]("other", "job").Handle(worker, echo)
+	lts.Define[int]("other", "job").Returns[any]().Handle(worker, echo)
 }
 
 func TestOddEnds(t *testing.T) {
 	t.Parallel()
-	kind, _ := serve(t, lts.WorkerOptions{Slots: 1}, func(_ context.Context, job *lts.Job[string]) error {
+	kind, _ := serve(t, lts.WorkerOptions{Slots: 1}, func(_ context.Context, job *lts.Job[string]) (any, error) {
 		switch job.Payload {
 		case "Goexit":
 			runtime.Goexit()
 		case "nil pointer":
-			return (*os.PathError)(nil)
+			return nil, (*os.PathError)(nil)
 		case "bad \uFFFD":
-			return errors.New("bad \xff")
+			return nil, errors.New("bad \xff")
 		}
-		job.SetResult(math.Inf(1))
-		return lts.DoNotRetry(nil)
+		return math.Inf(1), lts.DoNotRetry(nil)
 	})
 	for _, end := range []string{"Goexit", "nil pointer", "bad \uFFFD"} {
 		contains(t, resultOf(kind.Submit(ctx, client, end)), end)
@@ -333,23 +324,23 @@ type basket struct {
 func TestUnstorableValues(t *testing.T) {
 	t.Parallel()
 	priced := basket{Parts: []basket{{Total: &money{1990}}}}
-	kind, _ := serve(t, lts.WorkerOptions{}, func(_ context.Context, job *lts.Job[string]) error {
-		job.SetResult(math.NaN())
+	kind, _ := serve(t, lts.WorkerOptions{}, func(_ context.Context, job *lts.Job[string]) (result any, _ error) {
+		result = math.NaN()
 		switch job.Payload {
 		case "money.cents":
-			job.SetResult(priced)
+			result = priced
 		case "replaced":
-			job.SetResult(basket{Total: &money{}})
+			result = basket{Total: &money{}}
 		case "saved":
-			return job.Save(priced)
+			return result, job.Save(priced)
 		}
-		return nil
+		return result, nil
 	})
 	for _, want := range []string{"NaN", "money.cents"} {
-		failed, _ := errors.AsType[*lts.RunError](client.Wait(ctx, must(kind.Submit(ctx, client, want, lts.Retries(3))), nil))
+		failed, _ := errors.AsType[*lts.RunError](client.Wait(ctx, must(kind.Submit(ctx, client, want, lts.Retries(3)))))
 		contains(t, failed, "the handler has done its work")
 		contains(t, failed, want)
-		equal(t, failed.Instance.Attempt, "1")
+		equal(t, failed.Status().Attempt, "1")
 	}
 	equal(t, resultOf(kind.Submit(ctx, client, "replaced")), `{"Parts":null,"Total":{}}`)
 	contains(t, resultOf(kind.Submit(ctx, client, "saved")), "money.cents would be emptied")
@@ -360,14 +351,13 @@ func TestUnstorableValues(t *testing.T) {
 // go.system.test.ts reads the logs of these runs.
 func TestNilAfterCancel(t *testing.T) {
 	t.Parallel()
-	kind, stop := serve(t, lts.WorkerOptions{}, func(running context.Context, job *lts.Job[bool]) error {
+	kind, stop := serve(t, lts.WorkerOptions{}, func(running context.Context, job *lts.Job[bool]) (any, error) {
 		job.Logger.With("a", 1).WithGroup("g").Info("begun", "b", 2)
 		if job.Payload {
 			must(client.Cancel(ctx, lts.Run{ID: job.RunID}))
 			<-running.Done()
 		}
-		job.SetResult(context.Cause(running) == lts.ErrCancelled)
-		return nil
+		return context.Cause(running) == lts.ErrCancelled, nil
 	})
 	contains(t, resultOf(kind.Submit(ctx, client, true, lts.TaskID("cancelled"))), "CANCELLED: the run was cancelled: the handler has returned nil")
 	equal(t, resultOf(kind.Submit(ctx, client, false, lts.TaskID("plain"))), "false")
@@ -377,15 +367,13 @@ func TestNilAfterCancel(t *testing.T) {
 func TestSaveAtShutdown(t *testing.T) {
 	t.Parallel()
 	begun := make(chan bool)
-	handler := func(ctx context.Context, job *lts.Job[int]) error {
-		var saved []byte
-		if err := job.Checkpoint(&saved); saved != nil {
-			job.SetResult(string(saved))
-			return err
+	handler := func(ctx context.Context, job *lts.Job[int]) (any, error) {
+		if saved, err := job.Checkpoint[[]byte](); saved != nil {
+			return string(saved), err
 		}
 		close(begun)
 		<-ctx.Done()
-		return lts.DoNotRetry(errors.Join(job.Save([]byte(context.Cause(ctx).Error())), ctx.Err()))
+		return nil, lts.DoNotRetry(errors.Join(job.Save([]byte(context.Cause(ctx).Error())), ctx.Err()))
 	}
 	kind, stop := serve(t, lts.WorkerOptions{Grace: 1}, handler)
 	run, err := kind.Submit(ctx, client, 0)
@@ -398,7 +386,7 @@ func TestSaveAtShutdown(t *testing.T) {
 func TestIgnoredContext(t *testing.T) {
 	t.Parallel()
 	begun := make(chan bool, 2)
-	kind, stop := serve(t, lts.WorkerOptions{Slots: 1, Grace: 1, StopWait: 4 * time.Second}, func(context.Context, *lts.Job[int]) error {
+	kind, stop := serve(t, lts.WorkerOptions{Slots: 1, Grace: 1, StopWait: 4 * time.Second}, func(context.Context, *lts.Job[int]) (any, error) {
 		begun <- true
 		select {}
 	})
@@ -413,23 +401,47 @@ func TestShardsAndSlots(t *testing.T) {
 	t.Parallel()
 	var seen sync.Map
 	var running, count atomic.Int32
-	kind, _ := serve(t, lts.WorkerOptions{Shards: true, Slots: 3}, func(_ context.Context, job *lts.Job[int]) error {
+	kind, _ := serve(t, lts.WorkerOptions{Shards: true, Slots: 3}, func(_ context.Context, job *lts.Job[int]) (any, error) {
 		defer running.Add(-1)
 		if _, twice := seen.Swap(job.Shard.Index, true); running.Add(1) > 3 || twice || job.Shard.Count != 40 {
-			return errors.New("too many at once, or a wrong shard")
+			return nil, errors.New("too many at once, or a wrong shard")
 		}
 		time.Sleep(time.Duration(count.Add(1)%7) * time.Millisecond)
-		return nil
+		return nil, nil
 	})
 	equal(t, resultOf(kind.Submit(ctx, client, 0, lts.Shards(40))), "40 of 40 shards succeeded")
 	equal(t, count.Load(), "40")
 }
 
+func TestMiddlewareAndOnError(t *testing.T) {
+	t.Parallel()
+	seen, reported := make(chan string, 10), make(chan error, 10)
+	kind := lts.Define[string](t.Name(), "job")
+	worker := lts.NewWorker(client, t.Name(), lts.WorkerOptions{OnError: func(_ context.Context, _ *lts.Attempt, err error) { reported <- err }})
+	worker.Use(func(next lts.Handler) lts.Handler {
+		return func(ctx context.Context, attempt *lts.Attempt) error {
+			err := next(ctx, attempt)
+			seen <- fmt.Sprintf("%t %.12v", errors.Is(err, lts.ErrSleep), err)
+			return err
+		}
+	})
+	kind.Handle(worker, func(_ context.Context, job *lts.Job[string]) error {
+		if job.Number == 1 {
+			return fmt.Errorf("429: %w", lts.Sleep(time.Millisecond))
+		}
+		panic("crash")
+	})
+	go worker.Run(t.Context())
+	contains(t, resultOf(kind.Submit(ctx, client, "")), "FAILED: panic: crash")
+	equal(t, []string{<-seen, <-seen}, "[true 429: asked t false panic: crash]")
+	contains(t, <-reported, "panic: crash")
+	equal(t, len(reported), "0")
+}
+
 func TestTraces(t *testing.T) {
 	t.Parallel()
-	kind, _ := serve(t, lts.WorkerOptions{}, func(ctx context.Context, job *lts.Job[int]) error {
-		job.SetResult(trace.SpanContextFromContext(ctx).TraceID().String())
-		return nil
+	kind, _ := serve(t, lts.WorkerOptions{}, func(ctx context.Context, job *lts.Job[int]) (any, error) {
+		return trace.SpanContextFromContext(ctx).TraceID().String(), nil
 	})
 	span := trace.NewSpanContext(trace.SpanContextConfig{TraceID: trace.TraceID{7}, SpanID: trace.SpanID{8}})
 	equal(t, resultOf(kind.Submit(trace.ContextWithSpanContext(ctx, span), client, 0)), span.TraceID().String())
@@ -462,7 +474,7 @@ func TestApply(t *testing.T) {
 	apply := func(revision int64, schedules ...lts.Schedule) string {
 		applied, changes := must(client.ApplySchedules(ctx, lts.ApplyOptions{Owner: "shop", Revision: revision}, schedules...)), []string{}
 		for _, each := range applied.Changes {
-			changes = append(changes, each.Name+strings.TrimPrefix(each.Outcome.String(), "DEFINITION_OUTCOME"))
+			changes = append(changes, each.TaskID+"_"+each.Outcome)
 		}
 		slices.Sort(changes)
 		return fmt.Sprint(changes, applied.Superseded)
@@ -474,10 +486,9 @@ func TestApply(t *testing.T) {
 }
 
 func TestNewTestJob(t *testing.T) {
-	job, saved := lts.NewTestJob([]int{7}), 0
-	equal(t, errors.Join(echo(ctx, job), job.Save(3), job.Checkpoint(&saved)), "<nil>")
-	equal(t, []any{job.Result(), saved, job.Number, job.Shard.Count}, "[[7] 3 1 1]")
-	contains(t, job.Checkpoint(saved), "non-pointer")
+	job := lts.NewTestJob([]int{7})
+	equal(t, job.Save(3), "<nil>")
+	equal(t, []any{must(echo(ctx, job)), must(job.Checkpoint[int]()), job.Number, job.Shard.Count}, "[[7] 3 1 1]")
 }
 
 func TestStubsLeaveTheContractsNamesFree(t *testing.T) {
@@ -501,18 +512,15 @@ func TestSubmitTx(t *testing.T) {
 	var cases [][2]json.RawMessage
 	equal(t, json.Unmarshal([]byte(os.Getenv("FIELD_CASES")), &cases), "<nil>")
 	for _, each := range cases {
-		var fields ltspb.Job
-		equal(t, protojson.Unmarshal(fmt.Appendf(nil, "{%s:%s}", each[0], each[1]), &fields), "<nil>")
-		_, err := lts.Define[int]("names", "names").SubmitTx(ctx, tx, 7, func(j *ltspb.Job) { proto.Merge(j, &fields) })
+		_, err := lts.Define[int]("names", "names").SubmitTx(ctx, tx, 7, lts.JobFields(fmt.Sprintf("{%s:%s}", each[0], each[1])))
 		if refusal, ok := errors.AsType[*lts.Error](err); ok {
 			fmt.Println("verdict", strings.Fields(refusal.Message)[0])
 		} else {
 			fmt.Println("verdict ok")
 		}
 	}
-	mail, stop := serve(t, lts.WorkerOptions{}, func(_ context.Context, job *lts.Job[string]) error {
-		job.SetResult("mailed " + job.Payload)
-		return nil
+	mail, stop := serve(t, lts.WorkerOptions{}, func(_ context.Context, job *lts.Job[string]) (any, error) {
+		return "mailed " + job.Payload, nil
 	})
 	defer stop()
 	_, err := mail.SubmitTx(ctx, tx, strings.Repeat("a", 1<<20))
@@ -521,11 +529,9 @@ func TestSubmitTx(t *testing.T) {
 	again := must(mail.SubmitTx(ctx, tx, "阿达", lts.RequestID("mail-7")))
 	short, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	equal(t, client.Wait(short, first, nil), "context deadline exceeded")
+	equal(t, client.Wait(short, first), "context deadline exceeded")
 	fmt.Println("ready for the commit")
 	for _, run := range []lts.Run{first, again} {
-		var result string
-		equal(t, client.Wait(ctx, run, &result), "<nil>")
-		contains(t, result, "mailed 阿达")
+		contains(t, resultOf(run, nil), "mailed 阿达")
 	}
 }

@@ -64,14 +64,14 @@ it(
     writeFileSync(
       join(application, 'main.go'),
       `package main
-import ("fmt"; "${module}"; "${module}/ltspb"; "${module}/ltstest")
+import ("fmt"; "${module}"; "${module}/ltstest")
 var _, _ = lts.Client{}, ltstest.Start
-func main() { fmt.Print((&ltspb.Job{}).ProtoReflect().Descriptor().Name()) }`,
+func main() { fmt.Print(lts.Version) }`,
     );
     await go('mod', 'init', 'shop');
     await go('get', `${module}@v${version}`);
     await go('mod', 'tidy');
-    expect(await go('run', '.')).toBe('Job');
+    expect(await go('run', '.')).toBe(version);
   },
   buildTimeoutMs,
 );

@@ -7,6 +7,7 @@ import (
 	"math"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -64,7 +65,7 @@ func TestDurableResultsAndSleeps(t *testing.T) {
 	s.StartWorker(s.worker)
 	run := must(Order.Submit(t.Context(), s.client, ""))
 	s.Advance(9 * day)
-	check(s.client.Wait(t.Context(), run, nil))
+	check(s.client.Wait(t.Context(), run))
 	const results = "{18446744073709551615 [0 255] 9223372036854775807 0} [1]"
 	equal(t, s.effects(), list("0s"+results, "168h0m0s"+results, "216h0m0s"+results))
 }
@@ -73,7 +74,7 @@ func TestDurableTries(t *testing.T) {
 	t.Parallel()
 	s := newShop(t, 2)
 	failures := []error{errors.New("down"), nil, lts.Sleep(day), lts.RetryAfter(5*time.Hour, nil), declined{}}
-	Order.HandleDurable(s.worker, func(ctx context.Context, job *lts.Job[string]) error {
+	Order.Returns[any]().HandleDurable(s.worker, func(ctx context.Context, job *lts.Job[string]) (any, error) {
 		_, err := lts.RunStep(ctx, "charge", func(context.Context, string) (int, error) {
 			s.note(s.elapsed())
 			failure := failures[0]
@@ -83,8 +84,7 @@ func TestDurableTries(t *testing.T) {
 			return 0, fmt.Errorf("bank: %w", failure)
 		}, lts.Retries(3))
 		failed, _ := errors.AsType[*lts.StepError](err)
-		job.SetResult(failed)
-		return nil
+		return failed, nil
 	}, lts.Retries(1), lts.Backoff(time.Hour, day))
 	s.StartWorker(s.worker)
 	run := must(Order.Submit(t.Context(), s.client, ""))
@@ -101,7 +101,7 @@ func TestDurableBadDataAndMistakes(t *testing.T) {
 	caught := map[string]call{
 		"the name of a step": func(ctx context.Context, _ *lts.Job[string]) error { return s.effectStep(ctx, "👍"[:2]) },
 		"the name of a part": func(ctx context.Context, job *lts.Job[string]) error {
-			return errorOf(job.RunParts(ctx, "mails", []lts.Part{Note.Part("a", "a"), Note.Part("", "")}, lts.PartsOptions{}))
+			return errorOf(job.RunParts(ctx, "mails", partsOf(Note.Part("a", "a"), Note.Part("", "")), lts.PartsOptions{}))
 		},
 	}
 	final := map[string]call{
@@ -129,7 +129,7 @@ func TestDurableBadDataAndMistakes(t *testing.T) {
 	failsWith := func(jobs lts.JobType[string], text string, effects ...string) {
 		run := must(jobs.Submit(t.Context(), s.client, text))
 		s.Advance(time.Hour)
-		if err := s.client.Wait(t.Context(), run, nil); !strings.Contains(fmt.Sprint(err), text) {
+		if err := s.client.Wait(t.Context(), run); !strings.Contains(fmt.Sprint(err), text) {
 			t.Errorf("%v lacks %q", err, text)
 		}
 		equal(t, s.effects(), effects)
@@ -146,7 +146,7 @@ func TestDurableBadDataAndMistakes(t *testing.T) {
 func TestDurableSiblings(t *testing.T) {
 	t.Parallel()
 	s := newShop(t, 2)
-	Order.HandleDurable(s.worker, func(ctx context.Context, job *lts.Job[string]) error {
+	Order.Returns[any]().HandleDurable(s.worker, func(ctx context.Context, job *lts.Job[string]) (any, error) {
 		siblings, cancel := context.WithCancel(ctx)
 		defer cancel()
 		var group sync.WaitGroup
@@ -165,8 +165,7 @@ func TestDurableSiblings(t *testing.T) {
 		}, lts.Retries(0))
 		cancel()
 		group.Wait()
-		job.SetResult(fmt.Sprint(job.Number, " ", err))
-		return errors.Join(s.effectStep(ctx, "refund"), lts.SleepFor(ctx, "rest", time.Hour))
+		return fmt.Sprint(job.Number, " ", err), errors.Join(s.effectStep(ctx, "refund"), lts.SleepFor(ctx, "rest", time.Hour))
 	})
 	s.StartWorker(s.worker)
 	run := must(Order.Submit(t.Context(), s.client, ""))
@@ -178,15 +177,14 @@ func TestDurableSiblings(t *testing.T) {
 func TestDurableDeadlineOfCaller(t *testing.T) {
 	t.Parallel()
 	s := newShop(t, 2)
-	Order.HandleDurable(s.worker, func(ctx context.Context, job *lts.Job[string]) error {
+	Order.Returns[any]().HandleDurable(s.worker, func(ctx context.Context, job *lts.Job[string]) (any, error) {
 		limited, release := context.WithTimeout(ctx, time.Second)
 		defer release()
 		_, err := lts.RunStep(limited, "ship", func(ctx context.Context, _ string) (int, error) {
 			<-ctx.Done()
 			return 0, ctx.Err()
 		}, lts.Retries(0))
-		job.SetResult(fmt.Sprint(err))
-		return lts.SleepFor(ctx, "rest", time.Hour)
+		return fmt.Sprint(err), lts.SleepFor(ctx, "rest", time.Hour)
 	})
 	s.StartWorker(s.worker)
 	run := must(Order.Submit(t.Context(), s.client, ""))
@@ -217,9 +215,9 @@ func TestDurableStepsAfterTimeout(t *testing.T) {
 	})
 	s.StartWorker(worker)
 	for _, how := range list("done", "halfway") {
-		equal(t, s.client.Wait(t.Context(), must(Order.Submit(t.Context(), s.client, how)), nil), nil)
+		equal(t, s.client.Wait(t.Context(), must(Order.Submit(t.Context(), s.client, how))), nil)
 	}
-	err := s.client.Wait(t.Context(), must(Order.Submit(t.Context(), s.client, "hangs", lts.Retries(1))), nil)
+	err := s.client.Wait(t.Context(), must(Order.Submit(t.Context(), s.client, "hangs", lts.Retries(1))))
 	equal(t, strings.Contains(fmt.Sprint(err), "FAILED: step charge still runs 1s after its timeout"), true)
 	close(bank)
 	for range 3 {
@@ -231,10 +229,9 @@ func TestDurableStepsAfterTimeout(t *testing.T) {
 func TestDurableErrorBesideSleep(t *testing.T) {
 	t.Parallel()
 	s := newShop(t, 2)
-	Order.HandleDurable(s.worker, func(ctx context.Context, job *lts.Job[string]) error {
+	Order.Returns[any]().HandleDurable(s.worker, func(ctx context.Context, job *lts.Job[string]) (any, error) {
 		if job.Number > 1 {
-			job.SetResult(fmt.Sprint(s.elapsed(), " ", s.effectStep(ctx, "pay")))
-			return nil
+			return fmt.Sprint(s.elapsed(), " ", s.effectStep(ctx, "pay")), nil
 		}
 		var group sync.WaitGroup
 		hasBegun, hasHalted := make(chan bool), make(chan bool)
@@ -249,7 +246,7 @@ func TestDurableErrorBesideSleep(t *testing.T) {
 		err := lts.SleepFor(ctx, "rest", day)
 		close(hasHalted)
 		group.Wait()
-		return err
+		return nil, err
 	})
 	s.StartWorker(s.worker)
 	run := must(Order.Submit(t.Context(), s.client, ""))
@@ -279,7 +276,7 @@ func TestDurableExpiredContext(t *testing.T) {
 	for payload, effects := range map[string][]string{"refund": {"refund", "STEP_CANCELLED"}, "fail": {"ship"}} {
 		run := must(Order.Submit(t.Context(), s.client, payload, lts.Retries(1)))
 		s.Advance(day)
-		check(s.client.Wait(t.Context(), run, nil))
+		check(s.client.Wait(t.Context(), run))
 		equal(t, s.effects(), effects)
 	}
 }
@@ -296,17 +293,17 @@ func TestDurableParts(t *testing.T) {
 	})
 	Order.HandleDurable(s.worker, func(ctx context.Context, job *lts.Job[string]) error {
 		check(s.effectStep(ctx, "list"))
-		parts := []lts.Part{mail.Part("ada", "ada"), mail.Part("bob", "bob")}
-		if must(job.RunParts(ctx, "mails", parts, lts.PartsOptions{})).Failed() > 0 {
+		parts := []lts.Part[lts.NoResult]{mail.Part("ada", "ada"), mail.Part("bob", "bob")}
+		if must(job.RunParts(ctx, "mails", slices.Values(parts), lts.PartsOptions{})).Failed() > 0 {
 			return errors.New("a mail has failed")
 		}
 		return s.effectStep(ctx, "report")
 	})
 	s.StartWorker(s.worker)
 	run := must(Order.Submit(t.Context(), s.client, "", lts.TaskID("spring")))
-	equal(t, strings.Contains(fmt.Sprint(s.client.Wait(t.Context(), run, nil)), "a mail has failed"), true)
+	equal(t, strings.Contains(fmt.Sprint(s.client.Wait(t.Context(), run)), "a mail has failed"), true)
 	s.Advance(time.Hour)
 	check(exec.Command(os.Getenv("LTS_BIN"), "job", "retry", run.ID, "--only-failed", "--target", s.Address).Run())
-	check(s.client.Wait(t.Context(), must(Order.Find(t.Context(), s.client, "spring")), nil))
+	check(s.client.Wait(t.Context(), must(Order.Find(t.Context(), s.client, "spring"))))
 	equal(t, s.sortedEffects(), list("ada", "bob", "list", "report"))
 }

@@ -19,25 +19,22 @@ func TestSteps(t *testing.T) {
 	find, total := lts.Define[int]("shop", "find"), lts.Define[[]int]("shop", "total")
 	fetch := lts.Define[string]("shop", "fetch", lts.Retries(1), lts.RetryDelay(time.Hour), lts.ResultTo("nobody"), lts.TaskID("ignored"))
 	join := lts.Define[struct{}]("shop", "join")
-	find.Handle(s.worker, func(_ context.Context, job *lts.Job[int]) error {
-		job.SetResult(map[string][]string{"urls": urls[:job.Payload]})
-		return nil
+	find.Returns[any]().Handle(s.worker, func(_ context.Context, job *lts.Job[int]) (any, error) {
+		return map[string][]string{"urls": urls[:job.Payload]}, nil
 	})
-	fetch.Handle(s.worker, func(_ context.Context, job *lts.Job[string]) error {
+	fetch.Returns[any]().Handle(s.worker, func(_ context.Context, job *lts.Job[string]) (any, error) {
 		if job.RetriesUsed == 0 {
-			return errors.New("down")
+			return nil, errors.New("down")
 		}
 		s.note(job.Payload)
-		job.SetResult(len(job.Payload))
-		return nil
+		return len(job.Payload), nil
 	})
-	total.Handle(s.worker, func(_ context.Context, job *lts.Job[[]int]) error {
-		job.SetResult(fmt.Sprint("sizes ", job.Payload))
-		return nil
+	total.Returns[any]().Handle(s.worker, func(_ context.Context, job *lts.Job[[]int]) (any, error) {
+		return fmt.Sprint("sizes ", job.Payload), nil
 	})
 	join.Handle(s.worker, func(_ context.Context, job *lts.Job[struct{}]) error {
-		var sizes []int
-		if err := job.DecodeInput("sizes", &sizes); err != nil {
+		sizes, err := job.DecodeInput[[]int]("sizes")
+		if err != nil {
 			return err
 		}
 		return fmt.Errorf("joined %v", sizes)
@@ -63,20 +60,19 @@ func TestSteps(t *testing.T) {
 }
 
 // fanOut registers a job that runs these parts, and returns their results or errors.
-func fanOut(s *shop, name string, maxParallel int, parts ...lts.Part) lts.JobType[struct{}] {
+func fanOut(s *shop, name string, maxParallel int, parts ...lts.Part[lts.NoResult]) lts.JobType[struct{}] {
 	fan := lts.Define[struct{}]("shop", name)
-	fan.Handle(s.worker, func(ctx context.Context, job *lts.Job[struct{}]) error {
-		ended, err := job.RunParts(ctx, "all", parts, lts.PartsOptions{MaxParallel: maxParallel})
+	fan.Returns[any]().Handle(s.worker, func(ctx context.Context, job *lts.Job[struct{}]) (any, error) {
+		ended, err := job.RunParts(ctx, "all", slices.Values(parts), lts.PartsOptions{MaxParallel: maxParallel})
 		if err != nil {
-			return err
+			return nil, err
 		}
-		results, err := ended.Results(ctx)
 		texts := list(fmt.Sprint(ended.Failed(), " failed"))
-		for _, part := range results {
+		for part, err := range ended.Results(ctx) {
+			check(err)
 			texts = append(texts, part.Message)
 		}
-		job.SetResult(texts)
-		return err
+		return texts, err
 	})
 	return fan
 }
@@ -86,12 +82,12 @@ func TestUnreadFailedParts(t *testing.T) {
 	s, ctx := newShop(t, 8), t.Context()
 	charge, bill := lts.Define[string]("shop", "charge"), lts.Define[bool]("shop", "bill")
 	charge.Handle(s.worker, func(context.Context, *lts.Job[string]) error { return errors.New("declined") })
-	bill.Handle(s.worker, func(ctx context.Context, job *lts.Job[bool]) error {
-		ended, err := job.RunParts(ctx, "charges", []lts.Part{charge.Part("bob", "bob")}, lts.PartsOptions{})
+	bill.Returns[any]().Handle(s.worker, func(ctx context.Context, job *lts.Job[bool]) (result any, _ error) {
+		ended, err := job.RunParts(ctx, "charges", partsOf(charge.Part("bob", "bob")), lts.PartsOptions{})
 		if job.Payload {
-			job.SetResult(ended.Failed())
+			result = ended.Failed()
 		}
-		return err
+		return result, err
 	})
 	s.StartWorker(s.worker)
 	unread, read := must(bill.Submit(ctx, s.client, false)), must(bill.Submit(ctx, s.client, true))
@@ -104,17 +100,16 @@ func TestMaxParallelAcrossADeployment(t *testing.T) {
 	t.Parallel()
 	s, ctx := newShop(t, 1), t.Context()
 	slow := lts.Define[int]("shop", "slow", lts.Retries(1), lts.RetryDelay(time.Minute))
-	slow.Handle(s.worker, func(_ context.Context, job *lts.Job[int]) error {
+	slow.Returns[any]().Handle(s.worker, func(_ context.Context, job *lts.Job[int]) (any, error) {
 		if job.RetriesUsed == 0 {
 			s.note(fmt.Sprint(job.Payload))
 		}
 		if job.RetriesUsed == 0 || job.Payload == 1 {
-			return errors.New("down")
+			return nil, errors.New("down")
 		}
-		job.SetResult(job.Payload)
-		return nil
+		return job.Payload, nil
 	})
-	var parts []lts.Part
+	var parts []lts.Part[lts.NoResult]
 	for number := range 5 {
 		parts = append(parts, slow.Part(fmt.Sprint(number), number))
 	}
@@ -138,9 +133,8 @@ func TestPartsHaveTheirGroupAndKey(t *testing.T) {
 	t.Parallel()
 	s, ctx := newShop(t, 8), t.Context()
 	mail, mailer := lts.Define[string]("mails", "mail"), lts.NewWorker(s.client, "mails", lts.WorkerOptions{})
-	mail.Handle(mailer, func(_ context.Context, job *lts.Job[string]) error {
-		job.SetResult("mailed " + job.Payload)
-		return nil
+	mail.Returns[any]().Handle(mailer, func(_ context.Context, job *lts.Job[string]) (any, error) {
+		return "mailed " + job.Payload, nil
 	})
 	fan := fanOut(s, "fan", 0, mail.Part("zoë@example.com", "zoë"), Note.Part("near", "keyed", lts.LimitKey("acme")))
 	invalid := fanOut(s, "invalid", 0, Note.Part("fine", "must not run"), Note.Part("a\tb", ""))
@@ -153,7 +147,7 @@ func TestPartsHaveTheirGroupAndKey(t *testing.T) {
 	equal(t, len(s.effects()), 0)
 	equal(t, strings.Contains(must(s.client.Status(ctx, refused)).Message, "the name of a part"), true)
 	must(s.client.Cancel(ctx, cancelled))
-	failure, _ := errors.AsType[*lts.RunError](s.client.Wait(ctx, cancelled, nil))
+	failure, _ := errors.AsType[*lts.RunError](s.client.Wait(ctx, cancelled))
 	equal(t, failure.Status().State, lts.Cancelled)
 	check(s.client.SetKeyLimits(ctx, "shop", "acme", lts.KeyLimits{Paused: new(false)}))
 	equal(t, resultOf[[]string](t, s, run), list("0 failed", "mailed zoë", "keyed"))
@@ -167,7 +161,7 @@ func TestAnAttemptWaitsForThePartsOfAnEarlierOne(t *testing.T) {
 	once := lts.Define[struct{}]("shop", "once")
 	once.Handle(s.worker, func(ctx context.Context, job *lts.Job[struct{}]) (err error) {
 		if job.Number == 1 {
-			_, err = job.RunParts(ctx, "all", []lts.Part{Note.Part("held", "done", lts.LimitKey("acme"))}, lts.PartsOptions{})
+			_, err = job.RunParts(ctx, "all", partsOf(Note.Part("held", "done", lts.LimitKey("acme"))), lts.PartsOptions{})
 		}
 		return err
 	})
@@ -179,7 +173,7 @@ func TestAnAttemptWaitsForThePartsOfAnEarlierOne(t *testing.T) {
 	s.StartWorker(s.worker)
 	s.Settle()
 	check(s.client.SetKeyLimits(ctx, "shop", "acme", lts.KeyLimits{Paused: new(false)}))
-	check(s.client.Wait(ctx, run, nil))
+	check(s.client.Wait(ctx, run))
 	equal(t, s.effects(), list("done"))
 }
 
@@ -192,12 +186,12 @@ func TestMoreWaitingRunsThanSlots(t *testing.T) {
 			s.note("leaf")
 			return nil
 		}
-		parts := []lts.Part{tree.Part("left", job.Payload-1), tree.Part("right", 0)}
-		_, err := job.RunParts(ctx, "halves", parts, lts.PartsOptions{MaxParallel: 1})
+		parts := []lts.Part[lts.NoResult]{tree.Part("left", job.Payload-1), tree.Part("right", 0)}
+		_, err := job.RunParts(ctx, "halves", slices.Values(parts), lts.PartsOptions{MaxParallel: 1})
 		return err
 	})
 	s.StartWorker(s.worker)
-	check(s.client.Wait(ctx, must(tree.Submit(ctx, s.client, 20)), nil))
+	check(s.client.Wait(ctx, must(tree.Submit(ctx, s.client, 20))))
 	equal(t, len(s.effects()), 21)
 }
 
@@ -207,14 +201,14 @@ func TestAWorkerDoesNotBeginTheWholeBacklog(t *testing.T) {
 	fan := fanOut(s, "fan", 0, Note.Part("only", "part"))
 	s.worker.Use(func(next lts.Handler) lts.Handler {
 		return func(ctx context.Context, attempt *lts.Attempt) error {
-			s.note(attempt.Fields.Type)
+			s.note(attempt.Type)
 			return next(ctx, attempt)
 		}
 	})
 	runs := must(s.client.SubmitMany(ctx, slices.Repeat([]lts.NewJob{fan.Job(struct{}{})}, 30)))
 	s.StartWorker(s.worker)
 	for _, run := range runs {
-		check(s.client.Wait(ctx, run, nil))
+		check(s.client.Wait(ctx, run))
 	}
 	// Parts queue behind the runs, so the first one begins when the worker takes no more runs.
 	effects := s.effects()

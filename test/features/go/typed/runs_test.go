@@ -36,7 +36,7 @@ func TestDelayRetryAndCancel(t *testing.T) {
 	s.Advance(time.Hour)
 	equal(t, s.effects(), list("a day later"))
 	equal(t, must(s.client.Status(ctx, kept)).RetriesUsed, 1)
-	failure, _ := errors.AsType[*lts.RunError](s.client.Wait(ctx, cancelled, nil))
+	failure, _ := errors.AsType[*lts.RunError](s.client.Wait(ctx, cancelled))
 	equal(t, failure.Status().State, lts.Cancelled)
 }
 
@@ -98,15 +98,14 @@ func TestRunFromStoredID(t *testing.T) {
 	type invoice struct{ Total string }
 	s, ctx, mayGoOn := newShop(t, 8), t.Context(), make(chan struct{})
 	bill := lts.Define[int]("shop", "bill", lts.ResultTo("api"))
-	bill.Handle(s.worker, func(_ context.Context, job *lts.Job[int]) error {
+	bill.Returns[any]().Handle(s.worker, func(_ context.Context, job *lts.Job[int]) (any, error) {
 		total, ok := job.Signals["total"]
 		if !ok {
-			return lts.Sleep(30 * day)
+			return nil, lts.Sleep(30 * day)
 		}
 		job.Progress(0.5, "half")
 		<-mayGoOn
-		job.SetResult(invoice{total})
-		return nil
+		return invoice{total}, nil
 	})
 	s.StartWorker(s.worker)
 	run := bill.Run(must(bill.Submit(ctx, s.client, 7, lts.TaskID("订单 7"))).ID)
@@ -126,10 +125,11 @@ func TestRunFromStoredID(t *testing.T) {
 
 	receiving, stop := context.WithCancel(ctx)
 	var received invoice
-	check(s.client.ReceiveResults(receiving, "api", func(_ context.Context, result lts.RunResult) error {
+	check(s.client.ReceiveResults(receiving, "api", func(_ context.Context, result lts.RunResult) (err error) {
 		defer stop()
 		s.note(result.Type + " " + string(result.State))
-		return result.Decode(&received)
+		received, err = result.Decode[invoice]()
+		return err
 	}))
 	equal(t, append(s.effects(), received.Total), list("bill SUCCEEDED", "19.5"))
 }

@@ -1,8 +1,9 @@
-// Tests of the typed API, as an application writes them. None imports ltspb.
+// Tests of the typed API, as an application writes them.
 package typed
 
 import (
 	"context"
+	"iter"
 	"log/slog"
 	"reflect"
 	"slices"
@@ -37,10 +38,9 @@ func newShop(t *testing.T, slots int, options ...ltstest.Option) *shop {
 	s.client = must(lts.NewClient(s.Address, lts.ClientOptions{Logger: slog.New(slog.DiscardHandler)}))
 	t.Cleanup(func() { check(s.client.Close()) })
 	s.worker = lts.NewWorker(s.client, "shop", lts.WorkerOptions{Slots: slots, Grace: time.Millisecond})
-	Note.Handle(s.worker, func(_ context.Context, job *lts.Job[string]) error {
+	Note.Returns[any]().Handle(s.worker, func(_ context.Context, job *lts.Job[string]) (any, error) {
 		s.note(job.Payload)
-		job.SetResult(job.Payload)
-		return nil
+		return job.Payload, nil
 	})
 	return s
 }
@@ -64,9 +64,11 @@ func (s *shop) sortedEffects() []string { return slices.Sorted(slices.Values(s.e
 
 func (s *shop) elapsed() string { return s.Now().Sub(newYear).String() }
 
-func resultOf[T any](t *testing.T, s *shop, run lts.Run) (result T) {
+func resultOf[T any](t *testing.T, s *shop, run lts.Run) T {
 	t.Helper()
-	if err := s.client.Wait(t.Context(), run, &result); err != nil {
+
+	result, err := s.client.Result(t.Context(), run.Returns[T]())
+	if err != nil {
 		t.Fatal(err)
 	}
 	return result
@@ -91,3 +93,5 @@ func equal[T any](t *testing.T, got, want T) {
 }
 
 func list(texts ...string) []string { return texts }
+
+func partsOf[R any](parts ...lts.Part[R]) iter.Seq[lts.Part[R]] { return slices.Values(parts) }

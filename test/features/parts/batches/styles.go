@@ -2,12 +2,14 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -30,11 +32,7 @@ type billing struct {
 }
 
 func (b *billing) path(suffix string) string {
-	name := b.Fields.TaskId
-	if root := b.Fields.RootRun; root != nil {
-		name = root.TaskId
-	}
-	return filepath.Join(os.Args[2], name+suffix)
+	return filepath.Join(os.Args[2], cmp.Or(b.Params["run"], b.TaskID)+suffix)
 }
 
 func (b *billing) write(suffix, text string) {
@@ -54,23 +52,22 @@ func exists(path string) bool {
 }
 
 func (b *billing) batch(name string, kind lts.JobType[string], items []string) (results []string) {
-	var parts []lts.Part
+	var parts []lts.Part[lts.NoResult]
 	for _, item := range items {
-		parts = append(parts, kind.Part(kind.Name()+"-"+strings.Fields(item)[0], item))
+		parts = append(parts, kind.Part(kind.Name()+"-"+strings.Fields(item)[0], item, lts.Params(map[string]string{"run": b.TaskID})))
 	}
 	if b.write(".waiting", ""); b.err != nil {
 		return nil
 	}
-	var ended lts.EndedParts
-	if ended, b.err = b.RunParts(b.ctx, name, parts, lts.PartsOptions{}); ended.Failed() > 0 {
+	var ended lts.EndedParts[lts.NoResult]
+	if ended, b.err = b.RunParts(b.ctx, name, slices.Values(parts), lts.PartsOptions{}); ended.Failed() > 0 {
 		b.err = lts.DoNotRetry(errors.New("a part has failed"))
 	}
 	if b.err != nil {
 		return nil
 	}
-	var ends []lts.PartResult
-	ends, b.err = ended.Results(b.ctx)
-	for _, part := range ends {
+	for part, err := range ended.Results(b.ctx) {
+		b.err = err
 		results = append(results, part.Message)
 	}
 	return results
@@ -107,16 +104,16 @@ var styles = map[string]func(*billing){
 		b.total(b.charge(taken))
 	},
 	"savesCursor": func(b *billing) {
-		at := 0
-		b.err = b.Checkpoint(&at)
+		var at int
+		at, b.err = b.Checkpoint[int]()
 		for items := b.measure(); at < len(items); at++ {
 			b.batch(fmt.Sprint("page ", at), charge, items[at:at+1])
 			b.save(at + 1)
 		}
 	},
 	"sleeps": func(b *billing) {
-		hasSlept := false
-		b.err = b.Checkpoint(&hasSlept)
+		var hasSlept bool
+		hasSlept, b.err = b.Checkpoint[bool]()
 		items := b.charge(b.measure())
 		if hasSlept {
 			b.batch("receipt", receipt, items)
@@ -140,21 +137,21 @@ var styles = map[string]func(*billing){
 	},
 }
 
-func book(ctx context.Context, job *lts.Job[string]) error {
+func book(ctx context.Context, job *lts.Job[string]) (result any, _ error) {
 	b, customer := &billing{Attempt: job.Attempt, ctx: ctx}, strings.Fields(job.Payload)[0]
 	if customer == "bob" && !exists(filepath.Join(os.Args[2], "bank.open")) {
 		if exists(filepath.Join(os.Args[2], "bank.declines")) {
-			return lts.DoNotRetry(errors.New("declined"))
+			return result, lts.DoNotRetry(errors.New("declined"))
 		}
 		b.write(".charging", "")
 		<-ctx.Done()
-		return ctx.Err()
+		return result, ctx.Err()
 	}
-	b.write("", job.Fields.Type+" "+customer+"\n")
-	b.write("."+job.Fields.TaskId, "")
-	job.SetResult(customer + " 4711")
+	b.write("", job.Type+" "+customer+"\n")
+	b.write("."+job.TaskID, "")
+	result = customer + " 4711"
 	job.MarkDone()
-	return b.err
+	return result, b.err
 }
 
 func main() {
@@ -172,12 +169,11 @@ func main() {
 			return b.err
 		})
 	}
-	meter.Handle(worker, func(_ context.Context, job *lts.Job[string]) error {
-		job.SetResult(job.Payload)
-		return nil
+	meter.Returns[any]().Handle(worker, func(_ context.Context, job *lts.Job[string]) (any, error) {
+		return job.Payload, nil
 	})
-	charge.Handle(worker, book)
-	receipt.Handle(worker, book)
+	charge.Returns[any]().Handle(worker, book)
+	receipt.Returns[any]().Handle(worker, book)
 	if err := worker.Run(ctx); err != nil {
 		panic(err)
 	}

@@ -78,10 +78,10 @@ async function cancelAndRest(stage: Stage): Promise<void> {
 }
 
 async function sendOrStart(stage: Stage): Promise<void> {
-  const first = await stage.run('sends-1', { do: 'send', text: 'cart', count: 3 });
-  expect(await stage.run('sends-2', { do: 'send', text: 'cart', count: 4 })).toBe(first);
-  expect(await stage.ended('cart')).toBe('SUCCEEDED: 107');
-  expect(first).toBe(`SUCCEEDED: ${(await stage.get('cart')).instance_id}`);
+  const first = await stage.run('sends-1', { do: 'send', text: 'basket', count: 3 });
+  expect(await stage.run('sends-2', { do: 'send', text: 'basket', count: 4 })).toBe(first);
+  expect(await stage.ended('basket')).toBe('SUCCEEDED: 107');
+  expect(first).toBe(`SUCCEEDED: ${(await stage.get('basket')).instance_id}`);
 }
 
 async function runPeriods(stage: Stage): Promise<void> {

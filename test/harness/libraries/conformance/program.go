@@ -8,9 +8,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"iter"
 	"log"
 	"os"
 	"os/signal"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -19,7 +21,6 @@ import (
 	"time"
 
 	"light-task-scheduler/lts"
-	"light-task-scheduler/lts/ltspb"
 )
 
 var cutText = "Vielen Dank für alles " + "👍"[:2]
@@ -38,22 +39,33 @@ type action struct {
 	Count int    `json:"count,omitzero"`
 }
 
+func must[T any](value T, err error) T {
+	check(err)
+	return value
+}
+
 func check(err error) {
 	if err != nil {
 		log.Fatal(err)
 	}
 }
 
+func obeyIn(group string) lts.ResultJobType[action, string] {
+	return lts.Define[action](group, "obey").Returns[string]()
+}
+
+func partsOf[R any](parts ...lts.Part[R]) iter.Seq[lts.Part[R]] { return slices.Values(parts) }
+
 func note(event string, attempt *lts.Attempt) {
 	file, err := os.OpenFile(options.Effects, os.O_APPEND|os.O_WRONLY, 0)
 	check(err)
 	defer file.Close()
-	fmt.Fprintln(file, event, attempt.Fields.TaskId, attempt.Number)
+	fmt.Fprintln(file, event, attempt.TaskID, attempt.Number)
 }
 
 func hold(ctx context.Context, attempt *lts.Attempt, beforeTick func()) (string, error) {
 	for ; ctx.Err() == nil; time.Sleep(100 * time.Millisecond) {
-		if _, err := os.Stat(options.Effects + "." + attempt.Fields.TaskId); err == nil {
+		if _, err := os.Stat(options.Effects + "." + attempt.TaskID); err == nil {
 			return "released", nil
 		}
 		beforeTick()
@@ -64,28 +76,26 @@ func hold(ctx context.Context, attempt *lts.Attempt, beforeTick func()) (string,
 
 func handleVMs(worker *lts.Worker) {
 	vm := lts.Define[action](options.Group, "vm")
-	vm.HandleDurable(worker, func(ctx context.Context, job *lts.Job[action]) error {
+	vm.Returns[any]().HandleDurable(worker, func(ctx context.Context, job *lts.Job[action]) (any, error) {
 		_, err := lts.RunStep(ctx, "create", func(context.Context, string) (int64, error) { return 9007199254740993, nil })
 		switch {
 		case err != nil:
-			return err
+			return nil, err
 		case job.Payload.Do == "sleep":
-			return lts.SleepFor(ctx, "trial", time.Hour)
+			return nil, lts.SleepFor(ctx, "trial", time.Hour)
 		case job.Payload.Do == "fail":
-			return lts.DoNotRetry(errors.New(job.Payload.Text))
+			return nil, lts.DoNotRetry(errors.New(job.Payload.Text))
 		}
-		job.SetResult(job.Payload.Text)
-		return nil
+		return job.Payload.Text, nil
 	})
 	cleanUp := func(ctx context.Context, job *lts.Job[action], ended *lts.EndedRun) error {
-		created, attached := int64(0), "none"
-		_, err := ended.DecodeStep("create", &created)
+		created, _, err := ended.DecodeStep[int64]("create")
 		check(err)
-		_, err = ended.DecodeStep("attach", &attached)
+		attached, _, err := ended.DecodeStep[string]("attach")
 		check(err)
 		file, err := os.OpenFile(options.Effects+"."+ended.RunID, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 		check(err)
-		_, err = fmt.Fprintln(file, ended.State, ended.TaskID, job.Payload.Text, created, attached)
+		_, err = fmt.Fprintln(file, ended.State, ended.TaskID, job.Payload.Text, created, cmp.Or(attached, "none"))
 		check(errors.Join(err, file.Close()))
 		_, err = hold(ctx, job.Attempt, func() {})
 		return err
@@ -95,7 +105,7 @@ func handleVMs(worker *lts.Worker) {
 }
 
 func follow(ctx context.Context, job *lts.Job[action]) (result string, err error) {
-	run := lts.Define[action](options.Group+"-idle", "obey").Run(job.Payload.Text)
+	run := obeyIn(options.Group + "-idle").Run(job.Payload.Text)
 	note("tick", job.Attempt)
 	switch job.Payload.Count {
 	case 1:
@@ -106,7 +116,7 @@ func follow(ctx context.Context, job *lts.Job[action]) (result string, err error
 		_, err = client.Cancel(ctx, run)
 		result = "true"
 	default:
-		err = client.Wait(ctx, run, &result)
+		result, err = client.Result(ctx, run)
 	}
 	if refusal, ok := errors.AsType[*lts.Error](err); ok {
 		return refusal.Reason, nil
@@ -135,7 +145,7 @@ func readFeed(ctx context.Context, job *lts.Job[action]) (string, error) {
 		text := fmt.Sprint(item.Kind, " ", item.Attempt)
 		switch item.Kind {
 		case lts.FeedValue:
-			check(item.Decode(&text))
+			text = must(item.Decode[string]())
 		case lts.FeedEnd:
 			text = "end " + string(item.State)
 		}
@@ -150,14 +160,13 @@ func waitForMany(ctx context.Context, job *lts.Job[action]) (string, error) {
 	var rightResults atomic.Int64
 	for number := range job.Payload.Count {
 		text := strconv.Itoa(number)
-		taskID := lts.TaskID(job.Fields.TaskId + "-" + text)
+		taskID := lts.TaskID(job.TaskID + "-" + text)
 		submits.Add(1)
 		waits.Go(func() {
-			run, err := lts.Define[action](idle, "obey").Submit(ctx, client, action{Do: "return", Text: text}, taskID)
+			run, err := obeyIn(idle).Submit(ctx, client, action{Do: "return", Text: text}, taskID)
 			check(err)
 			submits.Done()
-			var result string
-			if client.Wait(ctx, run, &result) == nil && result == text {
+			if result, err := client.Result(ctx, run); err == nil && result == text {
 				rightResults.Add(1)
 			}
 		})
@@ -183,23 +192,23 @@ func runBatches(ctx context.Context, job *lts.Job[action]) (string, error) {
 	var lines []string
 	for at, name := range strings.Split(job.Payload.Text, "\n") {
 		part := lts.Define[action](options.Group, "obey").Part(fmt.Sprint("member-", at), action{Do: "return", Text: name})
-		ended, err := job.RunParts(ctx, name, []lts.Part{part}, lts.PartsOptions{})
+		ended, err := job.RunParts(ctx, name, partsOf(part), lts.PartsOptions{})
 		if err != nil {
 			return "", err
 		}
-		results, err := ended.Results(ctx)
-		if err != nil {
-			return "", err
+		for part, err := range ended.Results(ctx) {
+			if err != nil {
+				return "", err
+			}
+			lines = append(lines, part.Message)
 		}
-		lines = append(lines, results[0].Message)
 	}
 	return strings.Join(lines, "\n"), nil
 }
 
 func callPart(ctx context.Context, job *lts.Job[action]) (string, error) {
-	var number int
-	part := lts.Define[action](options.Group, "obey").Part(job.Fields.TaskId+"-part", action{Do: job.Payload.Text, Text: "41"})
-	err := job.RunPart(ctx, part, &number)
+	part := obeyIn(options.Group).Returns[int]().Part(job.TaskID+"-part", action{Do: job.Payload.Text, Text: "41"})
+	number, err := job.RunPart(ctx, part)
 	if failed, ok := errors.AsType[*lts.PartError](err); ok && job.Payload.Count == 1 {
 		return "caught " + failed.Part, nil
 	}
@@ -207,30 +216,27 @@ func callPart(ctx context.Context, job *lts.Job[action]) (string, error) {
 }
 
 func runKeyed(ctx context.Context, job *lts.Job[action]) (string, error) {
-	var parts []lts.Part
+	var parts []lts.Part[lts.NoResult]
 	for at, key := range strings.Split(job.Payload.Text, "\n") {
 		parts = append(parts, lts.Define[action](options.Group, "obey").Part(fmt.Sprint("keyed-", at), action{Do: "hold"}, lts.LimitKey(key)))
 	}
-	_, err := job.RunParts(ctx, "keyed", parts, lts.PartsOptions{MaxParallel: job.Payload.Count})
+	_, err := job.RunParts(ctx, "keyed", slices.Values(parts), lts.PartsOptions{MaxParallel: job.Payload.Count})
 	return "ended", err
 }
 
-func atMostOnce(j *ltspb.Job) { j.OnWorkerLoss = ltspb.OnWorkerLoss_ON_WORKER_LOSS_FAIL }
-
 func retriedType() lts.JobType[action] {
-	maxLost := func(j *ltspb.Job) { j.MaxLost = new(int32(5)) }
-	return lts.Define[action](options.Group, "retried", lts.Retries(2), lts.RetryDelay(time.Millisecond), lts.Timeout(time.Hour), maxLost)
+	return lts.Define[action](options.Group, "retried", lts.Retries(2), lts.RetryDelay(time.Millisecond), lts.Timeout(time.Hour), lts.MaxLost(5))
 }
 
 func submitOverrides(ctx context.Context, job *lts.Job[action]) (string, error) {
 	throws := action{Do: "throw", Text: "down", Count: 1}
 	for task, own := range map[string][]lts.Option{
-		"own-zero": {lts.Retries(0), lts.Timeout(0)}, "own-once": {atMostOnce}, "own-both": {lts.Retries(2), atMostOnce}, "own-none": nil,
+		"own-zero": {lts.Retries(0), lts.Timeout(0)}, "own-once": {lts.AtMostOnce()}, "own-both": {lts.Retries(2), lts.AtMostOnce()}, "own-none": nil,
 	} {
 		_, err := retriedType().Submit(ctx, client, throws, append(own, lts.TaskID(task))...)
 		check(err)
 	}
-	ended, err := job.RunParts(ctx, "own", []lts.Part{retriedType().Part("own-part", throws, lts.Retries(0))}, lts.PartsOptions{})
+	ended, err := job.RunParts(ctx, "own", partsOf(retriedType().Part("own-part", throws, lts.Retries(0))), lts.PartsOptions{})
 	if err != nil || ended.Failed() != 1 {
 		return "the part has not failed", err
 	}
@@ -251,16 +257,13 @@ func obey(ctx context.Context, job *lts.Job[action]) (string, error) {
 		}
 		return "again", nil
 	case "save":
-		var saved string
-		if check(job.Checkpoint(&saved)); saved != "" {
+		if saved := must(job.Checkpoint[string]()); saved != "" {
 			return saved, nil
 		}
 		check(job.Save(text))
 		return "", lts.Sleep(time.Millisecond)
 	case "input":
-		var input string
-		err := job.DecodeInput(text, &input)
-		return input, err
+		return job.DecodeInput[string](text)
 	case "cut":
 		return cutText, nil
 	case "signals":
@@ -270,8 +273,8 @@ func obey(ctx context.Context, job *lts.Job[action]) (string, error) {
 		}
 		return strings.Join(values, ","), nil
 	case "period":
-		period := job.Fields.DataPeriod
-		return fmt.Sprintf("%d %d %s", period.From, period.Until, period.Date), nil
+		period := job.Period
+		return fmt.Sprintf("%d %d %s", period.From.UnixMilli(), period.Until.UnixMilli(), period.Date), nil
 	case "log":
 		for number := range job.Payload.Count {
 			job.Logger.Info(fmt.Sprintf("%d %s", number, text))
@@ -320,6 +323,8 @@ func obey(ctx context.Context, job *lts.Job[action]) (string, error) {
 		return "stopped", nil
 	case "block":
 		ctx = context.Background()
+	case "options", "failed", "retry-all", "retry", "cancel-all", "logs", "rest", "send", "trigger", "backfill", "apply":
+		return fmt.Sprint(operate(ctx, job)), nil
 	case "crash":
 		panic("crash")
 	}
@@ -335,13 +340,13 @@ func submitNames(ctx context.Context, names []string) (report []string) {
 		return run
 	}
 	params := map[string]string{"name": cutText}
-	submit(options.Group, "ok", lts.TaskID("cut"), func(j *ltspb.Job) { j.Title, j.ExtParams = cutText, params })
+	submit(options.Group, "ok", lts.TaskID("cut"), lts.Title(cutText), lts.Params(params))
 	if params["name"] != cutText {
 		log.Fatal("the submit has changed the caller's map")
 	}
 	submit(options.Group, "ok", lts.TaskID("healthy"))
 	submit(options.Group, "ok", lts.TaskID(cutText))
-	submit(options.Group, "ok", func(j *ltspb.Job) { j.LimitKey = cutText })
+	submit(options.Group, "ok", lts.LimitKey(cutText))
 	submit(options.Group, "ok", lts.RequestID(cutText))
 	var idle []lts.Run
 	for _, name := range names {
@@ -398,27 +403,25 @@ func main() {
 			return err
 		}
 	})
-	echo.Handle(worker, func(_ context.Context, job *lts.Job[[]byte]) error {
-		job.SetResult(hex.EncodeToString(job.Payload))
-		return nil
+	echo.Returns[any]().Handle(worker, func(_ context.Context, job *lts.Job[[]byte]) (any, error) {
+		return hex.EncodeToString(job.Payload), nil
 	})
 	for _, each := range []lts.JobType[action]{
 		lts.Define[action](options.Group, "obey"),
 		retriedType(),
-		lts.Define[action](options.Group, "once", atMostOnce, lts.LimitKey("acme")),
+		lts.Define[action](options.Group, "once", lts.AtMostOnce(), lts.LimitKey("acme")),
 		lts.Define[action](options.Group, "limited").Limit(lts.TypeLimits{MaxRunning: 1, StartsPerSecond: 50}),
 	} {
-		each.Handle(worker, func(ctx context.Context, job *lts.Job[action]) error {
+		each.Returns[any]().Handle(worker, func(ctx context.Context, job *lts.Job[action]) (any, error) {
 			result, err := obey(ctx, job)
-			job.SetResult(result)
-			return err
+			return result, err
 		})
 	}
-	lts.Define[action](options.Group, "count").Handle(worker, func(_ context.Context, job *lts.Job[action]) error {
-		job.SetResult("counted")
-		return nil
+	lts.Define[action](options.Group, "count").Returns[any]().Handle(worker, func(_ context.Context, job *lts.Job[action]) (any, error) {
+		return "counted", nil
 	})
-	lts.Define[script](options.Group, "steps").HandleDurable(worker, runScript, lts.RetryDelay(time.Millisecond))
+	lts.Define[script](options.Group, "steps").Returns[any]().HandleDurable(worker, runScript, lts.RetryDelay(time.Millisecond))
 	handleVMs(worker)
+	handleOperatedTypes(worker)
 	check(worker.Run(ctx))
 }

@@ -32,18 +32,17 @@ type operation struct {
 // scriptRun is one attempt of a script.
 type scriptRun struct {
 	*lts.Job[script]
-	kept *lts.EndedParts
+	kept *lts.EndedParts[lts.NoResult]
 }
 
-func runScript(ctx context.Context, job *lts.Job[script]) error {
+func runScript(ctx context.Context, job *lts.Job[script]) (any, error) {
 	operations := job.Payload
-	if deployed, err := os.ReadFile(options.Effects + "." + job.Fields.TaskId + ".script"); err == nil {
+	if deployed, err := os.ReadFile(options.Effects + "." + job.TaskID + ".script"); err == nil {
 		operations = script{}
 		check(json.Unmarshal(deployed, &operations))
 	}
-	outputs, err := scriptRun{job, &lts.EndedParts{}}.performAll(ctx, operations.Script)
-	job.SetResult(strings.Join(slices.DeleteFunc(outputs, func(output string) bool { return output == "" }), ","))
-	return err
+	outputs, err := scriptRun{job, &lts.EndedParts[lts.NoResult]{}}.performAll(ctx, operations.Script)
+	return strings.Join(slices.DeleteFunc(outputs, func(output string) bool { return output == "" }), ","), err
 }
 
 func (r scriptRun) performAll(ctx context.Context, operations []operation) (outputs []string, err error) {
@@ -79,8 +78,7 @@ func (r scriptRun) perform(ctx context.Context, op operation) ([]string, error) 
 	case "emit":
 		return nil, r.Emit(ctx, op.Text)
 	case "part":
-		var result string
-		err := r.RunPart(ctx, lts.Define[action](options.Group, "obey").Part(op.Name, action{Do: op.Text, Text: "41"}), &result)
+		result, err := r.RunPart(ctx, obeyIn(options.Group).Part(op.Name, action{Do: op.Text, Text: "41"}))
 		return []string{result}, err
 	case "parts", "unread":
 		return r.runParts(ctx, op)
@@ -129,11 +127,11 @@ func (r scriptRun) inParallel(ctx context.Context, operations []operation) ([]st
 }
 
 func (r scriptRun) runParts(ctx context.Context, op operation) ([]string, error) {
-	var parts []lts.Part
+	var parts []lts.Part[lts.NoResult]
 	for name, payload := range op.Parts {
 		parts = append(parts, lts.Define[action](options.Group, "obey").Part(name, payload))
 	}
-	ended, err := r.RunParts(ctx, op.Name, parts, lts.PartsOptions{})
+	ended, err := r.RunParts(ctx, op.Name, slices.Values(parts), lts.PartsOptions{})
 	if err != nil {
 		return nil, err
 	}
@@ -144,9 +142,11 @@ func (r scriptRun) runParts(ctx context.Context, op operation) ([]string, error)
 	if ended.Failed() > 0 {
 		return nil, errors.New("a part has failed")
 	}
-	results, err := ended.Results(ctx)
 	var outputs []string
-	for _, part := range results {
+	for part, err := range ended.Results(ctx) {
+		if err != nil {
+			return nil, err
+		}
 		outputs = append(outputs, part.Name+"="+part.Message)
 	}
 	slices.Sort(outputs)
@@ -181,10 +181,10 @@ func (r scriptRun) work(ctx context.Context, op operation, key string) error {
 	file, err := os.OpenFile(options.Effects+".steps", os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	check(err)
 	defer file.Close()
-	lineStart := r.Fields.TaskId + "\t" + op.Name + "\t"
+	lineStart := r.TaskID + "\t" + op.Name + "\t"
 	fmt.Fprintln(file, lineStart+key)
 	for ; op.Holds; time.Sleep(50 * time.Millisecond) {
-		if _, err := os.Stat(options.Effects + "." + r.Fields.TaskId); err == nil {
+		if _, err := os.Stat(options.Effects + "." + r.TaskID); err == nil {
 			break
 		}
 		if ctx.Err() != nil {

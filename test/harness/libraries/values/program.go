@@ -10,6 +10,7 @@ import (
 	"math"
 	"os"
 	"reflect"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -57,33 +58,32 @@ func row[T any](value T) carrier {
 		}
 		define := func(suffix string) lts.JobType[box[T]] { return lts.Define[box[T]](group, name+"-"+suffix) }
 		carry, echo, pass, last := define("carry"), define("echo"), define("pass"), define("last")
-		carry.HandleDurable(worker, func(ctx context.Context, job *lts.Job[box[T]]) error {
+		carry.Returns[any]().HandleDurable(worker, func(ctx context.Context, job *lts.Job[box[T]]) (any, error) {
 			see("payload", job.Payload.Value, nil)
 			kept, err := lts.RunStep(ctx, "keep", func(context.Context, string) (T, error) { return job.Payload.Value, nil })
 			see(map[bool]string{true: "step", false: "replay"}[job.Number == 1], kept, err)
 			if err := lts.SleepFor(ctx, "replay", 2*time.Second); err != nil {
-				return err
+				return nil, err
 			}
-			ended, err := job.RunParts(ctx, "echo", []lts.Part{echo.Part("echo", job.Payload)}, lts.PartsOptions{})
+			ended, err := job.RunParts(ctx, "echo", slices.Values([]lts.Part[T]{echo.Returns[T]().Part("echo", job.Payload)}), lts.PartsOptions{})
 			if err != nil {
-				return err
+				return nil, err
 			}
-			var got T
-			err = must(ended.Results(ctx))[0].Decode(&got)
-			see("part", got, err)
-			job.SetResult(job.Payload.Value)
-			return nil
+			for part, err := range ended.Results(ctx) {
+				got, err := must(part, err).Decode()
+				see("part", got, err)
+			}
+			return job.Payload.Value, nil
 		})
-		echo.Handle(worker, func(_ context.Context, job *lts.Job[box[T]]) error { job.SetResult(job.Payload.Value); return nil })
-		pass.Handle(worker, func(_ context.Context, job *lts.Job[box[T]]) error { job.SetResult(job.Payload); return nil })
+		echo.Returns[any]().Handle(worker, func(_ context.Context, job *lts.Job[box[T]]) (any, error) { return job.Payload.Value, nil })
+		pass.Returns[any]().Handle(worker, func(_ context.Context, job *lts.Job[box[T]]) (any, error) { return job.Payload, nil })
 		last.Handle(worker, func(_ context.Context, job *lts.Job[box[T]]) error { see("input", job.Payload.Value, nil); return nil })
 		return func() (places []string) {
-			var got T
-			err := client.Wait(ctx, must(carry.Submit(ctx, client, box[T]{value})), &got)
+			got, err := client.Result(ctx, must(carry.Returns[T]().Submit(ctx, client, box[T]{value})))
 			see("result", got, err)
 			first := pass.Step("pass", box[T]{value})
 			workflow := lts.DefineWorkflow(group, name, first, last.StepWithInput("last", first))
-			if err := client.Wait(ctx, must(workflow.Submit(ctx, client)), nil); err != nil {
+			if err := client.Wait(ctx, must(workflow.Submit(ctx, client))); err != nil {
 				return []string{err.Error()}
 			}
 			for _, place := range []string{"payload", "step", "replay", "part", "result", "input"} {
@@ -180,12 +180,11 @@ func carryValues(group string) string {
 
 func returnLarge(group string) string {
 	large, worker := lts.Define[struct{}](group, "large", lts.Retries(3)), lts.NewWorker(client, group, lts.WorkerOptions{})
-	large.Handle(worker, func(_ context.Context, job *lts.Job[struct{}]) error {
-		job.SetResult(strings.Repeat("x", 1_100_000))
-		return nil
+	large.Returns[any]().Handle(worker, func(_ context.Context, job *lts.Job[struct{}]) (any, error) {
+		return strings.Repeat("x", 1_100_000), nil
 	})
 	start(group, worker)
-	return fmt.Sprint(client.Wait(ctx, must(large.Submit(ctx, client, struct{}{})), nil))
+	return fmt.Sprint(client.Wait(ctx, must(large.Submit(ctx, client, struct{}{}))))
 }
 
 type (
@@ -242,9 +241,8 @@ func purge[T fmt.Stringer](payload T, options ...lts.Option) func(command, group
 			return
 		}
 		worker := lts.NewWorker(client, group, lts.WorkerOptions{NodeID: name, Slots: 1})
-		jobs.Handle(worker, func(_ context.Context, job *lts.Job[T]) error {
-			job.SetResult(release + " " + job.Payload.String())
-			return nil
+		jobs.Returns[any]().Handle(worker, func(_ context.Context, job *lts.Job[T]) (any, error) {
+			return release + " " + job.Payload.String(), nil
 		})
 		start(name, worker)
 	}

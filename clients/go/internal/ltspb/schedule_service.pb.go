@@ -917,53 +917,45 @@ func (x *PutScheduleResponse) GetWarnings() []string {
 	return nil
 }
 
-// All definitions of an owner in one group.
-type ApplyDefinitionsRequest struct {
+// All definitions of an owner.
+type ApplyAllRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The group. Required.
-	NodeGroup string `protobuf:"bytes,1,opt,name=node_group,json=nodeGroup,proto3" json:"node_group,omitempty"`
-	// Name of the application that declares the definitions. Required. 1 to 128 of the characters A-Z a-z 0-9 . _ : @ / -,
-	// with a letter or digit first.
-	Owner string `protobuf:"bytes,2,opt,name=owner,proto3" json:"owner,omitempty"`
-	// Number that grows with each deployment, such as a build number. An equal one applies again.
-	Revision int64 `protobuf:"varint,3,opt,name=revision,proto3" json:"revision,omitempty"`
-	// The schedules, all of this group. Maximum 1,000. One that exists without an owner is adopted. instance_id and
-	// replace_on_exist are ignored, and `suspended` counts only when a schedule is created.
-	Jobs []*Job `protobuf:"bytes,4,rep,name=jobs,proto3" json:"jobs,omitempty"`
-	// Only reports what would change. Hidden values (environment variables, headers and metadata) are not compared.
+	// Name of the application that declares the definitions, as in ApplyDefinitionsRequest. Required.
+	Owner string `protobuf:"bytes,1,opt,name=owner,proto3" json:"owner,omitempty"`
+	// Number from 1 that grows with each deployment, such as a build number. An equal one applies again. Default: the
+	// highest one so far.
+	Revision *int64 `protobuf:"varint,2,opt,name=revision,proto3,oneof" json:"revision,omitempty"`
+	// The schedules, of any groups. Maximum 1,000 of each group.
+	Jobs []*Job `protobuf:"bytes,3,rep,name=jobs,proto3" json:"jobs,omitempty"`
+	// The failure handlers, of any groups.
+	FailureHandlers []*FailureHandler `protobuf:"bytes,4,rep,name=failure_handlers,json=failureHandlers,proto3" json:"failure_handlers,omitempty"`
+	// Only reports what would change.
 	DryRun bool `protobuf:"varint,5,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
 	// Keeps the definitions of this owner that the request lacks. By default they are deleted.
 	KeepUnlisted bool `protobuf:"varint,6,opt,name=keep_unlisted,json=keepUnlisted,proto3" json:"keep_unlisted,omitempty"`
-	// Applies a lower revision too, and creates schedules again that have ended or were deleted. If no definition is left,
-	// the group forgets the owner.
+	// Applies a lower revision too, and creates schedules again that have ended or were deleted.
 	Force bool `protobuf:"varint,7,opt,name=force,proto3" json:"force,omitempty"`
-	// The failure handlers, all of this group, one for each type. One that exists without an owner is adopted.
-	FailureHandlers []*FailureHandler `protobuf:"bytes,8,rep,name=failure_handlers,json=failureHandlers,proto3" json:"failure_handlers,omitempty"`
-	// For callers without an owner, who create and update the schedules themselves. No schedule changes. The group records
-	// the jobs that have a repeat_count. With dry_run it answers for each job instead, in order: ENDED if it was recorded
-	// and has no schedule, and a refusal if it cannot be applied.
-	Unowned bool `protobuf:"varint,9,opt,name=unowned,proto3" json:"unowned,omitempty"`
 	// Writes only the fields of a schedule whose declaration has changed since it was last applied, and deletes no
-	// suspended schedule. `force` overrides it.
-	KeepEdits     bool `protobuf:"varint,10,opt,name=keep_edits,json=keepEdits,proto3" json:"keep_edits,omitempty"`
+	// suspended schedule. Default: true. `force` overrides it.
+	KeepEdits     *bool `protobuf:"varint,8,opt,name=keep_edits,json=keepEdits,proto3,oneof" json:"keep_edits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ApplyDefinitionsRequest) Reset() {
-	*x = ApplyDefinitionsRequest{}
+func (x *ApplyAllRequest) Reset() {
+	*x = ApplyAllRequest{}
 	mi := &file_ltspb_schedule_service_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ApplyDefinitionsRequest) String() string {
+func (x *ApplyAllRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ApplyDefinitionsRequest) ProtoMessage() {}
+func (*ApplyAllRequest) ProtoMessage() {}
 
-func (x *ApplyDefinitionsRequest) ProtoReflect() protoreflect.Message {
+func (x *ApplyAllRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_ltspb_schedule_service_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -975,106 +967,92 @@ func (x *ApplyDefinitionsRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ApplyDefinitionsRequest.ProtoReflect.Descriptor instead.
-func (*ApplyDefinitionsRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use ApplyAllRequest.ProtoReflect.Descriptor instead.
+func (*ApplyAllRequest) Descriptor() ([]byte, []int) {
 	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{12}
 }
 
-func (x *ApplyDefinitionsRequest) GetNodeGroup() string {
-	if x != nil {
-		return x.NodeGroup
-	}
-	return ""
-}
-
-func (x *ApplyDefinitionsRequest) GetOwner() string {
+func (x *ApplyAllRequest) GetOwner() string {
 	if x != nil {
 		return x.Owner
 	}
 	return ""
 }
 
-func (x *ApplyDefinitionsRequest) GetRevision() int64 {
-	if x != nil {
-		return x.Revision
+func (x *ApplyAllRequest) GetRevision() int64 {
+	if x != nil && x.Revision != nil {
+		return *x.Revision
 	}
 	return 0
 }
 
-func (x *ApplyDefinitionsRequest) GetJobs() []*Job {
+func (x *ApplyAllRequest) GetJobs() []*Job {
 	if x != nil {
 		return x.Jobs
 	}
 	return nil
 }
 
-func (x *ApplyDefinitionsRequest) GetDryRun() bool {
-	if x != nil {
-		return x.DryRun
-	}
-	return false
-}
-
-func (x *ApplyDefinitionsRequest) GetKeepUnlisted() bool {
-	if x != nil {
-		return x.KeepUnlisted
-	}
-	return false
-}
-
-func (x *ApplyDefinitionsRequest) GetForce() bool {
-	if x != nil {
-		return x.Force
-	}
-	return false
-}
-
-func (x *ApplyDefinitionsRequest) GetFailureHandlers() []*FailureHandler {
+func (x *ApplyAllRequest) GetFailureHandlers() []*FailureHandler {
 	if x != nil {
 		return x.FailureHandlers
 	}
 	return nil
 }
 
-func (x *ApplyDefinitionsRequest) GetUnowned() bool {
+func (x *ApplyAllRequest) GetDryRun() bool {
 	if x != nil {
-		return x.Unowned
+		return x.DryRun
 	}
 	return false
 }
 
-func (x *ApplyDefinitionsRequest) GetKeepEdits() bool {
+func (x *ApplyAllRequest) GetKeepUnlisted() bool {
 	if x != nil {
-		return x.KeepEdits
+		return x.KeepUnlisted
 	}
 	return false
 }
 
-// Outcome of applying definitions.
-type ApplyDefinitionsResponse struct {
+func (x *ApplyAllRequest) GetForce() bool {
+	if x != nil {
+		return x.Force
+	}
+	return false
+}
+
+func (x *ApplyAllRequest) GetKeepEdits() bool {
+	if x != nil && x.KeepEdits != nil {
+		return *x.KeepEdits
+	}
+	return false
+}
+
+// Outcome of applying all definitions of an owner.
+type ApplyAllResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// One entry for each definition of the request, and for each that was deleted.
 	Changes []*DefinitionChange `protobuf:"bytes,1,rep,name=changes,proto3" json:"changes,omitempty"`
-	// True if a higher revision has been applied, so that nothing was changed.
+	// True if a higher revision has been applied.
 	Superseded    bool `protobuf:"varint,2,opt,name=superseded,proto3" json:"superseded,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ApplyDefinitionsResponse) Reset() {
-	*x = ApplyDefinitionsResponse{}
+func (x *ApplyAllResponse) Reset() {
+	*x = ApplyAllResponse{}
 	mi := &file_ltspb_schedule_service_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ApplyDefinitionsResponse) String() string {
+func (x *ApplyAllResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ApplyDefinitionsResponse) ProtoMessage() {}
+func (*ApplyAllResponse) ProtoMessage() {}
 
-func (x *ApplyDefinitionsResponse) ProtoReflect() protoreflect.Message {
+func (x *ApplyAllResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_ltspb_schedule_service_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1086,19 +1064,19 @@ func (x *ApplyDefinitionsResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ApplyDefinitionsResponse.ProtoReflect.Descriptor instead.
-func (*ApplyDefinitionsResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use ApplyAllResponse.ProtoReflect.Descriptor instead.
+func (*ApplyAllResponse) Descriptor() ([]byte, []int) {
 	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{13}
 }
 
-func (x *ApplyDefinitionsResponse) GetChanges() []*DefinitionChange {
+func (x *ApplyAllResponse) GetChanges() []*DefinitionChange {
 	if x != nil {
 		return x.Changes
 	}
 	return nil
 }
 
-func (x *ApplyDefinitionsResponse) GetSuperseded() bool {
+func (x *ApplyAllResponse) GetSuperseded() bool {
 	if x != nil {
 		return x.Superseded
 	}
@@ -1214,29 +1192,46 @@ func (x *DefinitionChange) GetKeptFields() []string {
 	return nil
 }
 
-// Names the owner.
-type ListAppliedGroupsRequest struct {
+// Names the schedule and the period.
+type BackfillScheduleRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The owner. Required.
-	Owner         string `protobuf:"bytes,1,opt,name=owner,proto3" json:"owner,omitempty"`
+	// The group of the job. Required.
+	NodeGroup string `protobuf:"bytes,1,opt,name=node_group,json=nodeGroup,proto3" json:"node_group,omitempty"`
+	// The task. Required.
+	TaskId string `protobuf:"bytes,2,opt,name=task_id,json=taskId,proto3" json:"task_id,omitempty"`
+	// UUIDv7 of this call. Generate it to be able to repeat the call safely. If it is empty, the scheduler generates it.
+	InstanceId string `protobuf:"bytes,3,opt,name=instance_id,json=instanceId,proto3" json:"instance_id,omitempty"`
+	// First fire time, inclusive, in milliseconds since 1970 UTC. Required without `period`.
+	TimeFrom int64 `protobuf:"varint,4,opt,name=time_from,json=timeFrom,proto3" json:"time_from,omitempty"`
+	// End of the fire times, exclusive, in milliseconds since 1970 UTC. 0 means now. Cannot be in the future.
+	TimeBefore int64 `protobuf:"varint,5,opt,name=time_before,json=timeBefore,proto3" json:"time_before,omitempty"`
+	// Maximum number of these runs at the same time, if the schedule lets its runs overlap. Otherwise they run one after
+	// the other. 0 means 1. Maximum 1,000.
+	AtOnce int32 `protobuf:"varint,6,opt,name=at_once,json=atOnce,proto3" json:"at_once,omitempty"`
+	// Also repeats times that have succeeded.
+	Again bool `protobuf:"varint,7,opt,name=again,proto3" json:"again,omitempty"`
+	// Returns the times that would run, without changing anything.
+	DryRun bool `protobuf:"varint,8,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	// Data periods as in ListPeriodsRequest, in place of time_from and time_before.
+	Period        string `protobuf:"bytes,9,opt,name=period,proto3" json:"period,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ListAppliedGroupsRequest) Reset() {
-	*x = ListAppliedGroupsRequest{}
+func (x *BackfillScheduleRequest) Reset() {
+	*x = BackfillScheduleRequest{}
 	mi := &file_ltspb_schedule_service_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ListAppliedGroupsRequest) String() string {
+func (x *BackfillScheduleRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ListAppliedGroupsRequest) ProtoMessage() {}
+func (*BackfillScheduleRequest) ProtoMessage() {}
 
-func (x *ListAppliedGroupsRequest) ProtoReflect() protoreflect.Message {
+func (x *BackfillScheduleRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_ltspb_schedule_service_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1248,133 +1243,438 @@ func (x *ListAppliedGroupsRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ListAppliedGroupsRequest.ProtoReflect.Descriptor instead.
-func (*ListAppliedGroupsRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use BackfillScheduleRequest.ProtoReflect.Descriptor instead.
+func (*BackfillScheduleRequest) Descriptor() ([]byte, []int) {
 	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{15}
 }
 
-func (x *ListAppliedGroupsRequest) GetOwner() string {
-	if x != nil {
-		return x.Owner
-	}
-	return ""
-}
-
-// The groups of an owner.
-type ListAppliedGroupsResponse struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// The groups in which the caller may apply definitions, sorted by name.
-	Groups []*AppliedGroup `protobuf:"bytes,1,rep,name=groups,proto3" json:"groups,omitempty"`
-	// Internal. Always true.
-	KnowsUndoes bool `protobuf:"varint,2,opt,name=knows_undoes,json=knowsUndoes,proto3" json:"knows_undoes,omitempty"`
-	// Internal. Always true.
-	KnowsKeepEdits bool `protobuf:"varint,3,opt,name=knows_keep_edits,json=knowsKeepEdits,proto3" json:"knows_keep_edits,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
-}
-
-func (x *ListAppliedGroupsResponse) Reset() {
-	*x = ListAppliedGroupsResponse{}
-	mi := &file_ltspb_schedule_service_proto_msgTypes[16]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ListAppliedGroupsResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ListAppliedGroupsResponse) ProtoMessage() {}
-
-func (x *ListAppliedGroupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_schedule_service_proto_msgTypes[16]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ListAppliedGroupsResponse.ProtoReflect.Descriptor instead.
-func (*ListAppliedGroupsResponse) Descriptor() ([]byte, []int) {
-	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{16}
-}
-
-func (x *ListAppliedGroupsResponse) GetGroups() []*AppliedGroup {
-	if x != nil {
-		return x.Groups
-	}
-	return nil
-}
-
-func (x *ListAppliedGroupsResponse) GetKnowsUndoes() bool {
-	if x != nil {
-		return x.KnowsUndoes
-	}
-	return false
-}
-
-func (x *ListAppliedGroupsResponse) GetKnowsKeepEdits() bool {
-	if x != nil {
-		return x.KnowsKeepEdits
-	}
-	return false
-}
-
-// A group in which an owner has applied definitions.
-type AppliedGroup struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// The group.
-	NodeGroup string `protobuf:"bytes,1,opt,name=node_group,json=nodeGroup,proto3" json:"node_group,omitempty"`
-	// The revision that counts there.
-	Revision      int64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *AppliedGroup) Reset() {
-	*x = AppliedGroup{}
-	mi := &file_ltspb_schedule_service_proto_msgTypes[17]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *AppliedGroup) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*AppliedGroup) ProtoMessage() {}
-
-func (x *AppliedGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_schedule_service_proto_msgTypes[17]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use AppliedGroup.ProtoReflect.Descriptor instead.
-func (*AppliedGroup) Descriptor() ([]byte, []int) {
-	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{17}
-}
-
-func (x *AppliedGroup) GetNodeGroup() string {
+func (x *BackfillScheduleRequest) GetNodeGroup() string {
 	if x != nil {
 		return x.NodeGroup
 	}
 	return ""
 }
 
-func (x *AppliedGroup) GetRevision() int64 {
+func (x *BackfillScheduleRequest) GetTaskId() string {
 	if x != nil {
-		return x.Revision
+		return x.TaskId
+	}
+	return ""
+}
+
+func (x *BackfillScheduleRequest) GetInstanceId() string {
+	if x != nil {
+		return x.InstanceId
+	}
+	return ""
+}
+
+func (x *BackfillScheduleRequest) GetTimeFrom() int64 {
+	if x != nil {
+		return x.TimeFrom
+	}
+	return 0
+}
+
+func (x *BackfillScheduleRequest) GetTimeBefore() int64 {
+	if x != nil {
+		return x.TimeBefore
+	}
+	return 0
+}
+
+func (x *BackfillScheduleRequest) GetAtOnce() int32 {
+	if x != nil {
+		return x.AtOnce
+	}
+	return 0
+}
+
+func (x *BackfillScheduleRequest) GetAgain() bool {
+	if x != nil {
+		return x.Again
+	}
+	return false
+}
+
+func (x *BackfillScheduleRequest) GetDryRun() bool {
+	if x != nil {
+		return x.DryRun
+	}
+	return false
+}
+
+func (x *BackfillScheduleRequest) GetPeriod() string {
+	if x != nil {
+		return x.Period
+	}
+	return ""
+}
+
+// The new runs.
+type BackfillScheduleResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Their scheduled times, in order, in milliseconds since 1970 UTC. Maximum 1,000: choose a shorter period for more.
+	ScheduledTimes []int64 `protobuf:"varint,1,rep,packed,name=scheduled_times,json=scheduledTimes,proto3" json:"scheduled_times,omitempty"`
+	// Their ids, in the same order. Empty in a dry run.
+	InstanceIds []string `protobuf:"bytes,2,rep,name=instance_ids,json=instanceIds,proto3" json:"instance_ids,omitempty"`
+	// Number of scheduled times of the period that have run, or that run now.
+	Skipped int32 `protobuf:"varint,3,opt,name=skipped,proto3" json:"skipped,omitempty"`
+	// Names skipped times whose runs the retention has deleted, and which are not known to have succeeded.
+	Warnings []string `protobuf:"bytes,4,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// Scheduled times that were left out because their outcome is unknown, in milliseconds since 1970 UTC. They do not
+	// count in `skipped`.
+	UnknownTimes []int64 `protobuf:"varint,5,rep,packed,name=unknown_times,json=unknownTimes,proto3" json:"unknown_times,omitempty"`
+	// The plan, which includes the warnings.
+	Plan []*PlanRow `protobuf:"bytes,6,rep,name=plan,proto3" json:"plan,omitempty"`
+	// Names of the data periods of the new runs, in the same order. Empty without a data_period.
+	Periods       []string `protobuf:"bytes,7,rep,name=periods,proto3" json:"periods,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BackfillScheduleResponse) Reset() {
+	*x = BackfillScheduleResponse{}
+	mi := &file_ltspb_schedule_service_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BackfillScheduleResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BackfillScheduleResponse) ProtoMessage() {}
+
+func (x *BackfillScheduleResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_schedule_service_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BackfillScheduleResponse.ProtoReflect.Descriptor instead.
+func (*BackfillScheduleResponse) Descriptor() ([]byte, []int) {
+	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *BackfillScheduleResponse) GetScheduledTimes() []int64 {
+	if x != nil {
+		return x.ScheduledTimes
+	}
+	return nil
+}
+
+func (x *BackfillScheduleResponse) GetInstanceIds() []string {
+	if x != nil {
+		return x.InstanceIds
+	}
+	return nil
+}
+
+func (x *BackfillScheduleResponse) GetSkipped() int32 {
+	if x != nil {
+		return x.Skipped
+	}
+	return 0
+}
+
+func (x *BackfillScheduleResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
+func (x *BackfillScheduleResponse) GetUnknownTimes() []int64 {
+	if x != nil {
+		return x.UnknownTimes
+	}
+	return nil
+}
+
+func (x *BackfillScheduleResponse) GetPlan() []*PlanRow {
+	if x != nil {
+		return x.Plan
+	}
+	return nil
+}
+
+func (x *BackfillScheduleResponse) GetPeriods() []string {
+	if x != nil {
+		return x.Periods
+	}
+	return nil
+}
+
+// Names the schedule and its periods.
+type ListPeriodsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The group of the job. Required.
+	NodeGroup string `protobuf:"bytes,1,opt,name=node_group,json=nodeGroup,proto3" json:"node_group,omitempty"`
+	// The task. Required.
+	TaskId string `protobuf:"bytes,2,opt,name=task_id,json=taskId,proto3" json:"task_id,omitempty"`
+	// A month, date or hour in the schedule's zone (2026-12, 2026-12-31, 2026-12-31T23), an instant, or a range with both
+	// ends (2026-10..2026-12). A month also names its days and hours. Maximum 1,000 periods. Empty means the last 60.
+	Period        string `protobuf:"bytes,3,opt,name=period,proto3" json:"period,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListPeriodsRequest) Reset() {
+	*x = ListPeriodsRequest{}
+	mi := &file_ltspb_schedule_service_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListPeriodsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListPeriodsRequest) ProtoMessage() {}
+
+func (x *ListPeriodsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_schedule_service_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListPeriodsRequest.ProtoReflect.Descriptor instead.
+func (*ListPeriodsRequest) Descriptor() ([]byte, []int) {
+	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *ListPeriodsRequest) GetNodeGroup() string {
+	if x != nil {
+		return x.NodeGroup
+	}
+	return ""
+}
+
+func (x *ListPeriodsRequest) GetTaskId() string {
+	if x != nil {
+		return x.TaskId
+	}
+	return ""
+}
+
+func (x *ListPeriodsRequest) GetPeriod() string {
+	if x != nil {
+		return x.Period
+	}
+	return ""
+}
+
+// The periods.
+type ListPeriodsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The periods, oldest first.
+	Periods       []*PeriodSummary `protobuf:"bytes,1,rep,name=periods,proto3" json:"periods,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListPeriodsResponse) Reset() {
+	*x = ListPeriodsResponse{}
+	mi := &file_ltspb_schedule_service_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListPeriodsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListPeriodsResponse) ProtoMessage() {}
+
+func (x *ListPeriodsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_schedule_service_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListPeriodsResponse.ProtoReflect.Descriptor instead.
+func (*ListPeriodsResponse) Descriptor() ([]byte, []int) {
+	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *ListPeriodsResponse) GetPeriods() []*PeriodSummary {
+	if x != nil {
+		return x.Periods
+	}
+	return nil
+}
+
+// A data period with the run that decides its state.
+type PeriodSummary struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Name of the period: the month, date or instant at which it starts. Empty for a run without one.
+	Period string `protobuf:"bytes,1,opt,name=period,proto3" json:"period,omitempty"`
+	// The scheduled_time with which a trigger runs it, in milliseconds since 1970 UTC. 0 if it cannot run yet.
+	ScheduledTime int64 `protobuf:"varint,2,opt,name=scheduled_time,json=scheduledTime,proto3" json:"scheduled_time,omitempty"`
+	// "done", "live", "failed", "half_done", "missing", "unknown" (its outcome is not
+	// kept), "not_due", or "no_time" (the schedule has no time for it). Empty in a grid of runs.
+	State string `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
+	// The run, if it is stored.
+	Run *RunSummary `protobuf:"bytes,4,opt,name=run,proto3" json:"run,omitempty"`
+	// Up to 100 steps of that run, the unsuccessful ones first. Only GetRunGrid returns them.
+	Steps         []*RunSummary `protobuf:"bytes,5,rep,name=steps,proto3" json:"steps,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PeriodSummary) Reset() {
+	*x = PeriodSummary{}
+	mi := &file_ltspb_schedule_service_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PeriodSummary) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PeriodSummary) ProtoMessage() {}
+
+func (x *PeriodSummary) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_schedule_service_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PeriodSummary.ProtoReflect.Descriptor instead.
+func (*PeriodSummary) Descriptor() ([]byte, []int) {
+	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *PeriodSummary) GetPeriod() string {
+	if x != nil {
+		return x.Period
+	}
+	return ""
+}
+
+func (x *PeriodSummary) GetScheduledTime() int64 {
+	if x != nil {
+		return x.ScheduledTime
+	}
+	return 0
+}
+
+func (x *PeriodSummary) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
+func (x *PeriodSummary) GetRun() *RunSummary {
+	if x != nil {
+		return x.Run
+	}
+	return nil
+}
+
+func (x *PeriodSummary) GetSteps() []*RunSummary {
+	if x != nil {
+		return x.Steps
+	}
+	return nil
+}
+
+// A run or step in brief.
+type RunSummary struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Its id.
+	InstanceId string `protobuf:"bytes,1,opt,name=instance_id,json=instanceId,proto3" json:"instance_id,omitempty"`
+	// Name of the step. Empty for a run.
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// Its state.
+	State InstanceState `protobuf:"varint,3,opt,name=state,proto3,enum=ltspb.InstanceState" json:"state,omitempty"`
+	// Running time of its last attempt in milliseconds; of a workflow, from its first step on. 0 until it has ended.
+	Duration      int64 `protobuf:"varint,4,opt,name=duration,proto3" json:"duration,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RunSummary) Reset() {
+	*x = RunSummary{}
+	mi := &file_ltspb_schedule_service_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RunSummary) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RunSummary) ProtoMessage() {}
+
+func (x *RunSummary) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_schedule_service_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RunSummary.ProtoReflect.Descriptor instead.
+func (*RunSummary) Descriptor() ([]byte, []int) {
+	return file_ltspb_schedule_service_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *RunSummary) GetInstanceId() string {
+	if x != nil {
+		return x.InstanceId
+	}
+	return ""
+}
+
+func (x *RunSummary) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *RunSummary) GetState() InstanceState {
+	if x != nil {
+		return x.State
+	}
+	return InstanceState_INSTANCE_STATE_UNSPECIFIED
+}
+
+func (x *RunSummary) GetDuration() int64 {
+	if x != nil {
+		return x.Duration
 	}
 	return 0
 }
@@ -1383,7 +1683,7 @@ var File_ltspb_schedule_service_proto protoreflect.FileDescriptor
 
 const file_ltspb_schedule_service_proto_rawDesc = "" +
 	"\n" +
-	"\x1cltspb/schedule_service.proto\x12\x05ltspb\x1a\x1bltspb/catalog_service.proto\x1a\x0fltspb/job.proto\x1a\x10ltspb/plan.proto\x1a\x14ltspb/schedule.proto\"i\n" +
+	"\x1cltspb/schedule_service.proto\x12\x05ltspb\x1a\x1bltspb/catalog_service.proto\x1a\x14ltspb/instance.proto\x1a\x0fltspb/job.proto\x1a\x10ltspb/plan.proto\x1a\x14ltspb/schedule.proto\"i\n" +
 	"\x12GetScheduleRequest\x12\x1d\n" +
 	"\n" +
 	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12\x17\n" +
@@ -1453,23 +1753,21 @@ const file_ltspb_schedule_service_proto_rawDesc = "" +
 	"\x13PutScheduleResponse\x122\n" +
 	"\aoutcome\x18\x01 \x01(\x0e2\x18.ltspb.DefinitionOutcomeR\aoutcome\x12%\n" +
 	"\x0echanged_fields\x18\x02 \x03(\tR\rchangedFields\x12\x1a\n" +
-	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"\xd9\x02\n" +
-	"\x17ApplyDefinitionsRequest\x12\x1d\n" +
-	"\n" +
-	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12\x14\n" +
-	"\x05owner\x18\x02 \x01(\tR\x05owner\x12\x1a\n" +
-	"\brevision\x18\x03 \x01(\x03R\brevision\x12\x1e\n" +
-	"\x04jobs\x18\x04 \x03(\v2\n" +
-	".ltspb.JobR\x04jobs\x12\x17\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"\xbe\x02\n" +
+	"\x0fApplyAllRequest\x12\x14\n" +
+	"\x05owner\x18\x01 \x01(\tR\x05owner\x12\x1f\n" +
+	"\brevision\x18\x02 \x01(\x03H\x00R\brevision\x88\x01\x01\x12\x1e\n" +
+	"\x04jobs\x18\x03 \x03(\v2\n" +
+	".ltspb.JobR\x04jobs\x12@\n" +
+	"\x10failure_handlers\x18\x04 \x03(\v2\x15.ltspb.FailureHandlerR\x0ffailureHandlers\x12\x17\n" +
 	"\adry_run\x18\x05 \x01(\bR\x06dryRun\x12#\n" +
 	"\rkeep_unlisted\x18\x06 \x01(\bR\fkeepUnlisted\x12\x14\n" +
-	"\x05force\x18\a \x01(\bR\x05force\x12@\n" +
-	"\x10failure_handlers\x18\b \x03(\v2\x15.ltspb.FailureHandlerR\x0ffailureHandlers\x12\x18\n" +
-	"\aunowned\x18\t \x01(\bR\aunowned\x12\x1d\n" +
+	"\x05force\x18\a \x01(\bR\x05force\x12\"\n" +
 	"\n" +
-	"keep_edits\x18\n" +
-	" \x01(\bR\tkeepEdits\"m\n" +
-	"\x18ApplyDefinitionsResponse\x121\n" +
+	"keep_edits\x18\b \x01(\bH\x01R\tkeepEdits\x88\x01\x01B\v\n" +
+	"\t_revisionB\r\n" +
+	"\v_keep_edits\"e\n" +
+	"\x10ApplyAllResponse\x121\n" +
 	"\achanges\x18\x01 \x03(\v2\x17.ltspb.DefinitionChangeR\achanges\x12\x1e\n" +
 	"\n" +
 	"superseded\x18\x02 \x01(\bR\n" +
@@ -1484,24 +1782,55 @@ const file_ltspb_schedule_service_proto_rawDesc = "" +
 	"\bwarnings\x18\x06 \x03(\tR\bwarnings\x12\x18\n" +
 	"\arefusal\x18\a \x01(\tR\arefusal\x12\x1f\n" +
 	"\vkept_fields\x18\b \x03(\tR\n" +
-	"keptFields\"0\n" +
-	"\x18ListAppliedGroupsRequest\x12\x14\n" +
-	"\x05owner\x18\x01 \x01(\tR\x05owner\"\x95\x01\n" +
-	"\x19ListAppliedGroupsResponse\x12+\n" +
-	"\x06groups\x18\x01 \x03(\v2\x13.ltspb.AppliedGroupR\x06groups\x12!\n" +
-	"\fknows_undoes\x18\x02 \x01(\bR\vknowsUndoes\x12(\n" +
-	"\x10knows_keep_edits\x18\x03 \x01(\bR\x0eknowsKeepEdits\"I\n" +
-	"\fAppliedGroup\x12\x1d\n" +
+	"keptFields\"\x90\x02\n" +
+	"\x17BackfillScheduleRequest\x12\x1d\n" +
 	"\n" +
-	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12\x1a\n" +
-	"\brevision\x18\x02 \x01(\x03R\brevision*\xd7\x01\n" +
+	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12\x17\n" +
+	"\atask_id\x18\x02 \x01(\tR\x06taskId\x12\x1f\n" +
+	"\vinstance_id\x18\x03 \x01(\tR\n" +
+	"instanceId\x12\x1b\n" +
+	"\ttime_from\x18\x04 \x01(\x03R\btimeFrom\x12\x1f\n" +
+	"\vtime_before\x18\x05 \x01(\x03R\n" +
+	"timeBefore\x12\x17\n" +
+	"\aat_once\x18\x06 \x01(\x05R\x06atOnce\x12\x14\n" +
+	"\x05again\x18\a \x01(\bR\x05again\x12\x17\n" +
+	"\adry_run\x18\b \x01(\bR\x06dryRun\x12\x16\n" +
+	"\x06period\x18\t \x01(\tR\x06period\"\xff\x01\n" +
+	"\x18BackfillScheduleResponse\x12'\n" +
+	"\x0fscheduled_times\x18\x01 \x03(\x03R\x0escheduledTimes\x12!\n" +
+	"\finstance_ids\x18\x02 \x03(\tR\vinstanceIds\x12\x18\n" +
+	"\askipped\x18\x03 \x01(\x05R\askipped\x12\x1a\n" +
+	"\bwarnings\x18\x04 \x03(\tR\bwarnings\x12#\n" +
+	"\runknown_times\x18\x05 \x03(\x03R\funknownTimes\x12\"\n" +
+	"\x04plan\x18\x06 \x03(\v2\x0e.ltspb.PlanRowR\x04plan\x12\x18\n" +
+	"\aperiods\x18\a \x03(\tR\aperiods\"d\n" +
+	"\x12ListPeriodsRequest\x12\x1d\n" +
+	"\n" +
+	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12\x17\n" +
+	"\atask_id\x18\x02 \x01(\tR\x06taskId\x12\x16\n" +
+	"\x06period\x18\x03 \x01(\tR\x06period\"E\n" +
+	"\x13ListPeriodsResponse\x12.\n" +
+	"\aperiods\x18\x01 \x03(\v2\x14.ltspb.PeriodSummaryR\aperiods\"\xb2\x01\n" +
+	"\rPeriodSummary\x12\x16\n" +
+	"\x06period\x18\x01 \x01(\tR\x06period\x12%\n" +
+	"\x0escheduled_time\x18\x02 \x01(\x03R\rscheduledTime\x12\x14\n" +
+	"\x05state\x18\x03 \x01(\tR\x05state\x12#\n" +
+	"\x03run\x18\x04 \x01(\v2\x11.ltspb.RunSummaryR\x03run\x12'\n" +
+	"\x05steps\x18\x05 \x03(\v2\x11.ltspb.RunSummaryR\x05steps\"\x89\x01\n" +
+	"\n" +
+	"RunSummary\x12\x1f\n" +
+	"\vinstance_id\x18\x01 \x01(\tR\n" +
+	"instanceId\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12*\n" +
+	"\x05state\x18\x03 \x01(\x0e2\x14.ltspb.InstanceStateR\x05state\x12\x1a\n" +
+	"\bduration\x18\x04 \x01(\x03R\bduration*\xd7\x01\n" +
 	"\x11DefinitionOutcome\x12\"\n" +
 	"\x1eDEFINITION_OUTCOME_UNSPECIFIED\x10\x00\x12\x1e\n" +
 	"\x1aDEFINITION_OUTCOME_CREATED\x10\x01\x12\x1e\n" +
 	"\x1aDEFINITION_OUTCOME_CHANGED\x10\x02\x12\x1e\n" +
 	"\x1aDEFINITION_OUTCOME_DELETED\x10\x03\x12 \n" +
 	"\x1cDEFINITION_OUTCOME_UNCHANGED\x10\x04\x12\x1c\n" +
-	"\x18DEFINITION_OUTCOME_ENDED\x10\x05B Z\x1elight-task-scheduler/lts/ltspbb\x06proto3"
+	"\x18DEFINITION_OUTCOME_ENDED\x10\x05B)Z'light-task-scheduler/lts/internal/ltspbb\x06proto3"
 
 var (
 	file_ltspb_schedule_service_proto_rawDescOnce sync.Once
@@ -1516,51 +1845,59 @@ func file_ltspb_schedule_service_proto_rawDescGZIP() []byte {
 }
 
 var file_ltspb_schedule_service_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_ltspb_schedule_service_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_ltspb_schedule_service_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
 var file_ltspb_schedule_service_proto_goTypes = []any{
-	(DefinitionOutcome)(0),            // 0: ltspb.DefinitionOutcome
-	(*GetScheduleRequest)(nil),        // 1: ltspb.GetScheduleRequest
-	(*GetScheduleResponse)(nil),       // 2: ltspb.GetScheduleResponse
-	(*SuspendScheduleRequest)(nil),    // 3: ltspb.SuspendScheduleRequest
-	(*SuspendScheduleResponse)(nil),   // 4: ltspb.SuspendScheduleResponse
-	(*ResumeScheduleRequest)(nil),     // 5: ltspb.ResumeScheduleRequest
-	(*ResumeScheduleResponse)(nil),    // 6: ltspb.ResumeScheduleResponse
-	(*DeleteScheduleRequest)(nil),     // 7: ltspb.DeleteScheduleRequest
-	(*DeleteScheduleResponse)(nil),    // 8: ltspb.DeleteScheduleResponse
-	(*TriggerScheduleRequest)(nil),    // 9: ltspb.TriggerScheduleRequest
-	(*TriggerScheduleResponse)(nil),   // 10: ltspb.TriggerScheduleResponse
-	(*PutScheduleRequest)(nil),        // 11: ltspb.PutScheduleRequest
-	(*PutScheduleResponse)(nil),       // 12: ltspb.PutScheduleResponse
-	(*ApplyDefinitionsRequest)(nil),   // 13: ltspb.ApplyDefinitionsRequest
-	(*ApplyDefinitionsResponse)(nil),  // 14: ltspb.ApplyDefinitionsResponse
-	(*DefinitionChange)(nil),          // 15: ltspb.DefinitionChange
-	(*ListAppliedGroupsRequest)(nil),  // 16: ltspb.ListAppliedGroupsRequest
-	(*ListAppliedGroupsResponse)(nil), // 17: ltspb.ListAppliedGroupsResponse
-	(*AppliedGroup)(nil),              // 18: ltspb.AppliedGroup
-	nil,                               // 19: ltspb.TriggerScheduleRequest.ExtParamsEntry
-	(*Schedule)(nil),                  // 20: ltspb.Schedule
-	(*PlanRow)(nil),                   // 21: ltspb.PlanRow
-	(*Job)(nil),                       // 22: ltspb.Job
-	(*FailureHandler)(nil),            // 23: ltspb.FailureHandler
+	(DefinitionOutcome)(0),           // 0: ltspb.DefinitionOutcome
+	(*GetScheduleRequest)(nil),       // 1: ltspb.GetScheduleRequest
+	(*GetScheduleResponse)(nil),      // 2: ltspb.GetScheduleResponse
+	(*SuspendScheduleRequest)(nil),   // 3: ltspb.SuspendScheduleRequest
+	(*SuspendScheduleResponse)(nil),  // 4: ltspb.SuspendScheduleResponse
+	(*ResumeScheduleRequest)(nil),    // 5: ltspb.ResumeScheduleRequest
+	(*ResumeScheduleResponse)(nil),   // 6: ltspb.ResumeScheduleResponse
+	(*DeleteScheduleRequest)(nil),    // 7: ltspb.DeleteScheduleRequest
+	(*DeleteScheduleResponse)(nil),   // 8: ltspb.DeleteScheduleResponse
+	(*TriggerScheduleRequest)(nil),   // 9: ltspb.TriggerScheduleRequest
+	(*TriggerScheduleResponse)(nil),  // 10: ltspb.TriggerScheduleResponse
+	(*PutScheduleRequest)(nil),       // 11: ltspb.PutScheduleRequest
+	(*PutScheduleResponse)(nil),      // 12: ltspb.PutScheduleResponse
+	(*ApplyAllRequest)(nil),          // 13: ltspb.ApplyAllRequest
+	(*ApplyAllResponse)(nil),         // 14: ltspb.ApplyAllResponse
+	(*DefinitionChange)(nil),         // 15: ltspb.DefinitionChange
+	(*BackfillScheduleRequest)(nil),  // 16: ltspb.BackfillScheduleRequest
+	(*BackfillScheduleResponse)(nil), // 17: ltspb.BackfillScheduleResponse
+	(*ListPeriodsRequest)(nil),       // 18: ltspb.ListPeriodsRequest
+	(*ListPeriodsResponse)(nil),      // 19: ltspb.ListPeriodsResponse
+	(*PeriodSummary)(nil),            // 20: ltspb.PeriodSummary
+	(*RunSummary)(nil),               // 21: ltspb.RunSummary
+	nil,                              // 22: ltspb.TriggerScheduleRequest.ExtParamsEntry
+	(*Schedule)(nil),                 // 23: ltspb.Schedule
+	(*PlanRow)(nil),                  // 24: ltspb.PlanRow
+	(*Job)(nil),                      // 25: ltspb.Job
+	(*FailureHandler)(nil),           // 26: ltspb.FailureHandler
+	(InstanceState)(0),               // 27: ltspb.InstanceState
 }
 var file_ltspb_schedule_service_proto_depIdxs = []int32{
-	20, // 0: ltspb.GetScheduleResponse.schedule:type_name -> ltspb.Schedule
-	20, // 1: ltspb.SuspendScheduleResponse.schedule:type_name -> ltspb.Schedule
-	20, // 2: ltspb.ResumeScheduleResponse.schedule:type_name -> ltspb.Schedule
-	19, // 3: ltspb.TriggerScheduleRequest.ext_params:type_name -> ltspb.TriggerScheduleRequest.ExtParamsEntry
-	21, // 4: ltspb.TriggerScheduleResponse.plan:type_name -> ltspb.PlanRow
-	22, // 5: ltspb.PutScheduleRequest.job:type_name -> ltspb.Job
+	23, // 0: ltspb.GetScheduleResponse.schedule:type_name -> ltspb.Schedule
+	23, // 1: ltspb.SuspendScheduleResponse.schedule:type_name -> ltspb.Schedule
+	23, // 2: ltspb.ResumeScheduleResponse.schedule:type_name -> ltspb.Schedule
+	22, // 3: ltspb.TriggerScheduleRequest.ext_params:type_name -> ltspb.TriggerScheduleRequest.ExtParamsEntry
+	24, // 4: ltspb.TriggerScheduleResponse.plan:type_name -> ltspb.PlanRow
+	25, // 5: ltspb.PutScheduleRequest.job:type_name -> ltspb.Job
 	0,  // 6: ltspb.PutScheduleResponse.outcome:type_name -> ltspb.DefinitionOutcome
-	22, // 7: ltspb.ApplyDefinitionsRequest.jobs:type_name -> ltspb.Job
-	23, // 8: ltspb.ApplyDefinitionsRequest.failure_handlers:type_name -> ltspb.FailureHandler
-	15, // 9: ltspb.ApplyDefinitionsResponse.changes:type_name -> ltspb.DefinitionChange
+	25, // 7: ltspb.ApplyAllRequest.jobs:type_name -> ltspb.Job
+	26, // 8: ltspb.ApplyAllRequest.failure_handlers:type_name -> ltspb.FailureHandler
+	15, // 9: ltspb.ApplyAllResponse.changes:type_name -> ltspb.DefinitionChange
 	0,  // 10: ltspb.DefinitionChange.outcome:type_name -> ltspb.DefinitionOutcome
-	18, // 11: ltspb.ListAppliedGroupsResponse.groups:type_name -> ltspb.AppliedGroup
-	12, // [12:12] is the sub-list for method output_type
-	12, // [12:12] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	24, // 11: ltspb.BackfillScheduleResponse.plan:type_name -> ltspb.PlanRow
+	20, // 12: ltspb.ListPeriodsResponse.periods:type_name -> ltspb.PeriodSummary
+	21, // 13: ltspb.PeriodSummary.run:type_name -> ltspb.RunSummary
+	21, // 14: ltspb.PeriodSummary.steps:type_name -> ltspb.RunSummary
+	27, // 15: ltspb.RunSummary.state:type_name -> ltspb.InstanceState
+	16, // [16:16] is the sub-list for method output_type
+	16, // [16:16] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_ltspb_schedule_service_proto_init() }
@@ -1569,17 +1906,19 @@ func file_ltspb_schedule_service_proto_init() {
 		return
 	}
 	file_ltspb_catalog_service_proto_init()
+	file_ltspb_instance_proto_init()
 	file_ltspb_job_proto_init()
 	file_ltspb_plan_proto_init()
 	file_ltspb_schedule_proto_init()
 	file_ltspb_schedule_service_proto_msgTypes[8].OneofWrappers = []any{}
+	file_ltspb_schedule_service_proto_msgTypes[12].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ltspb_schedule_service_proto_rawDesc), len(file_ltspb_schedule_service_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   19,
+			NumMessages:   22,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -119,7 +119,7 @@ const file_ltspb_cluster_proto_rawDesc = "" +
 	"\anode_id\x18\x02 \x01(\tR\x06nodeId\x12\x14\n" +
 	"\x05token\x18\x03 \x01(\x03R\x05token\x12\x14\n" +
 	"\x05lease\x18\x04 \x01(\x03R\x05lease\x12\x14\n" +
-	"\x05heard\x18\x05 \x01(\x03R\x05heardB Z\x1elight-task-scheduler/lts/ltspbb\x06proto3"
+	"\x05heard\x18\x05 \x01(\x03R\x05heardB)Z'light-task-scheduler/lts/internal/ltspbb\x06proto3"
 
 var (
 	file_ltspb_cluster_proto_rawDescOnce sync.Once

@@ -224,7 +224,7 @@ const file_ltspb_plan_proto_rawDesc = "" +
 	"\x0ePLAN_FATE_KEPT\x10\x01\x12\x12\n" +
 	"\x0ePLAN_FATE_RUNS\x10\x02\x12\x17\n" +
 	"\x13PLAN_FATE_UNCERTAIN\x10\x03\x12\x12\n" +
-	"\x0ePLAN_FATE_NOTE\x10\x04B Z\x1elight-task-scheduler/lts/ltspbb\x06proto3"
+	"\x0ePLAN_FATE_NOTE\x10\x04B)Z'light-task-scheduler/lts/internal/ltspbb\x06proto3"
 
 var (
 	file_ltspb_plan_proto_rawDescOnce sync.Once

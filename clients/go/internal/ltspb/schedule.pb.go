@@ -427,7 +427,7 @@ const file_ltspb_schedule_proto_rawDesc = "" +
 	"\x15SCHEDULE_STATE_ACTIVE\x10\x01\x12\x1c\n" +
 	"\x18SCHEDULE_STATE_SUSPENDED\x10\x02\x12\x17\n" +
 	"\x13SCHEDULE_STATE_OVER\x10\x03\x12\x1a\n" +
-	"\x16SCHEDULE_STATE_DELETED\x10\x04B Z\x1elight-task-scheduler/lts/ltspbb\x06proto3"
+	"\x16SCHEDULE_STATE_DELETED\x10\x04B)Z'light-task-scheduler/lts/internal/ltspbb\x06proto3"
 
 var (
 	file_ltspb_schedule_proto_rawDescOnce sync.Once

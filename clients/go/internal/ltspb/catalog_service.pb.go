@@ -129,7 +129,7 @@ const file_ltspb_catalog_service_proto_rawDesc = "" +
 	"\fretry_policy\x18\x05 \x01(\v2\x12.ltspb.RetryPolicyR\vretryPolicy\x12\x1b\n" +
 	"\x06undoes\x18\x06 \x01(\bH\x01R\x06undoes\x88\x01\x01B\x12\n" +
 	"\x10_max_retry_timesB\t\n" +
-	"\a_undoesB Z\x1elight-task-scheduler/lts/ltspbb\x06proto3"
+	"\a_undoesB)Z'light-task-scheduler/lts/internal/ltspbb\x06proto3"
 
 var (
 	file_ltspb_catalog_service_proto_rawDescOnce sync.Once

@@ -657,7 +657,7 @@ const file_ltspb_feed_proto_rawDesc = "" +
 	"\x1aFEED_ITEM_KIND_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14FEED_ITEM_KIND_VALUE\x10\x01\x12\x18\n" +
 	"\x14FEED_ITEM_KIND_BEGIN\x10\x02\x12\x16\n" +
-	"\x12FEED_ITEM_KIND_END\x10\x03B Z\x1elight-task-scheduler/lts/ltspbb\x06proto3"
+	"\x12FEED_ITEM_KIND_END\x10\x03B)Z'light-task-scheduler/lts/internal/ltspbb\x06proto3"
 
 var (
 	file_ltspb_feed_proto_rawDescOnce sync.Once

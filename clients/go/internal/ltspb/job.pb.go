@@ -4302,7 +4302,7 @@ const file_ltspb_job_proto_rawDesc = "" +
 	"\fOnWorkerLoss\x12\x1e\n" +
 	"\x1aON_WORKER_LOSS_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16ON_WORKER_LOSS_REQUEUE\x10\x01\x12\x17\n" +
-	"\x13ON_WORKER_LOSS_FAIL\x10\x02B Z\x1elight-task-scheduler/lts/ltspbb\x06proto3"
+	"\x13ON_WORKER_LOSS_FAIL\x10\x02B)Z'light-task-scheduler/lts/internal/ltspbb\x06proto3"
 
 var (
 	file_ltspb_job_proto_rawDescOnce sync.Once

@@ -218,7 +218,7 @@ const file_ltspb_worker_service_proto_rawDesc = "" +
 	"\x13withheld_checkpoint\x18\f \x01(\bR\x12withheldCheckpoint\x12+\n" +
 	"\x0fhas_next_reader\x18\r \x01(\bH\x00R\rhasNextReader\x88\x01\x01\x12!\n" +
 	"\fbegin_within\x18\x0e \x01(\x05R\vbeginWithinB\x12\n" +
-	"\x10_has_next_readerB Z\x1elight-task-scheduler/lts/ltspbb\x06proto3"
+	"\x10_has_next_readerB)Z'light-task-scheduler/lts/internal/ltspbb\x06proto3"
 
 var (
 	file_ltspb_worker_service_proto_rawDescOnce sync.Once

@@ -1229,7 +1229,7 @@ const file_ltspb_durable_steps_proto_rawDesc = "" +
 	"\x1aDURABLE_STEP_STATE_PENDING\x10\x02\x12 \n" +
 	"\x1cDURABLE_STEP_STATE_SUCCEEDED\x10\x03\x12\x1d\n" +
 	"\x19DURABLE_STEP_STATE_FAILED\x10\x04\x12 \n" +
-	"\x1cDURABLE_STEP_STATE_TIMED_OUT\x10\x05B Z\x1elight-task-scheduler/lts/ltspbb\x06proto3"
+	"\x1cDURABLE_STEP_STATE_TIMED_OUT\x10\x05B)Z'light-task-scheduler/lts/internal/ltspbb\x06proto3"
 
 var (
 	file_ltspb_durable_steps_proto_rawDescOnce sync.Once

@@ -1253,7 +1253,7 @@ const file_ltspb_instance_proto_rawDesc = "" +
 	"\x0fLOG_LEVEL_DEBUG\x10\x01\x12\x12\n" +
 	"\x0eLOG_LEVEL_INFO\x10\x02\x12\x12\n" +
 	"\x0eLOG_LEVEL_WARN\x10\x03\x12\x13\n" +
-	"\x0fLOG_LEVEL_ERROR\x10\x04B Z\x1elight-task-scheduler/lts/ltspbb\x06proto3"
+	"\x0fLOG_LEVEL_ERROR\x10\x04B)Z'light-task-scheduler/lts/internal/ltspbb\x06proto3"
 
 var (
 	file_ltspb_instance_proto_rawDescOnce sync.Once

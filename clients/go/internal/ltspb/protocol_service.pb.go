@@ -111,7 +111,7 @@ const file_ltspb_protocol_service_proto_rawDesc = "" +
 	"\x1cltspb/protocol_service.proto\x12\x05ltspb\"2\n" +
 	"\x14CheckProtocolRequest\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\x05R\bprotocol\"\x17\n" +
-	"\x15CheckProtocolResponseB Z\x1elight-task-scheduler/lts/ltspbb\x06proto3"
+	"\x15CheckProtocolResponseB)Z'light-task-scheduler/lts/internal/ltspbb\x06proto3"
 
 var (
 	file_ltspb_protocol_service_proto_rawDescOnce sync.Once

@@ -288,7 +288,7 @@ const file_ltspb_journal_proto_rawDesc = "" +
 	"instanceId\x12\x1c\n" +
 	"\tduplicate\x18\x02 \x01(\bR\tduplicate\x12-\n" +
 	"\x10has_checked_type\x18\x03 \x01(\bH\x00R\x0ehasCheckedType\x88\x01\x01B\x13\n" +
-	"\x11_has_checked_typeB Z\x1elight-task-scheduler/lts/ltspbb\x06proto3"
+	"\x11_has_checked_typeB)Z'light-task-scheduler/lts/internal/ltspbb\x06proto3"
 
 var (
 	file_ltspb_journal_proto_rawDescOnce sync.Once

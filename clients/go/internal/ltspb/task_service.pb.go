@@ -1103,7 +1103,7 @@ const file_ltspb_task_service_proto_rawDesc = "" +
 	"\x17STOP_REASON_UNSPECIFIED\x10\x00\x12\x19\n" +
 	"\x15STOP_REASON_CANCELLED\x10\x01\x12\x17\n" +
 	"\x13STOP_REASON_TIMEOUT\x10\x02\x12\x14\n" +
-	"\x10STOP_REASON_OVER\x10\x03B Z\x1elight-task-scheduler/lts/ltspbb\x06proto3"
+	"\x10STOP_REASON_OVER\x10\x03B)Z'light-task-scheduler/lts/internal/ltspbb\x06proto3"
 
 var (
 	file_ltspb_task_service_proto_rawDescOnce sync.Once

@@ -952,6 +952,154 @@ func (x *ListInstancesResponse) GetAllFiltersApplied() bool {
 	return false
 }
 
+// Selects log lines of one instance.
+type ListLogsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Id of the instance.
+	InstanceId string `protobuf:"bytes,1,opt,name=instance_id,json=instanceId,proto3" json:"instance_id,omitempty"`
+	// Number of the attempt. 0 means all attempts.
+	Attempt int32 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	// Maximum number of lines in the page. Default 1,000, maximum 10,000.
+	PageSize int32 `protobuf:"varint,3,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	// next_page_token of the previous page, or the cursor of the last line that was read. Empty means the first page.
+	PageToken string `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// Number of lines to return from before page_token, or from the end of the log if page_token is empty. 0 means that
+	// the page starts at page_token. Maximum 100,000.
+	Last          int32 `protobuf:"varint,5,opt,name=last,proto3" json:"last,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListLogsRequest) Reset() {
+	*x = ListLogsRequest{}
+	mi := &file_ltspb_admin_service_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListLogsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListLogsRequest) ProtoMessage() {}
+
+func (x *ListLogsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_admin_service_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListLogsRequest.ProtoReflect.Descriptor instead.
+func (*ListLogsRequest) Descriptor() ([]byte, []int) {
+	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *ListLogsRequest) GetInstanceId() string {
+	if x != nil {
+		return x.InstanceId
+	}
+	return ""
+}
+
+func (x *ListLogsRequest) GetAttempt() int32 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
+func (x *ListLogsRequest) GetPageSize() int32 {
+	if x != nil {
+		return x.PageSize
+	}
+	return 0
+}
+
+func (x *ListLogsRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+func (x *ListLogsRequest) GetLast() int32 {
+	if x != nil {
+		return x.Last
+	}
+	return 0
+}
+
+// One page of log lines.
+type ListLogsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The lines, oldest first.
+	Lines []*LogLine `protobuf:"bytes,1,rep,name=lines,proto3" json:"lines,omitempty"`
+	// Token for the next page. Empty means that there are no more lines now.
+	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	// With `last`: token of this page. Use it as page_token, again with `last`, for the lines before it. Empty means that
+	// there are none.
+	StartToken    string `protobuf:"bytes,3,opt,name=start_token,json=startToken,proto3" json:"start_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListLogsResponse) Reset() {
+	*x = ListLogsResponse{}
+	mi := &file_ltspb_admin_service_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListLogsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListLogsResponse) ProtoMessage() {}
+
+func (x *ListLogsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ltspb_admin_service_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListLogsResponse.ProtoReflect.Descriptor instead.
+func (*ListLogsResponse) Descriptor() ([]byte, []int) {
+	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *ListLogsResponse) GetLines() []*LogLine {
+	if x != nil {
+		return x.Lines
+	}
+	return nil
+}
+
+func (x *ListLogsResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
+func (x *ListLogsResponse) GetStartToken() string {
+	if x != nil {
+		return x.StartToken
+	}
+	return ""
+}
+
 // Limits of a node group. A field that is not set means that the group has no such limit.
 type GroupLimits struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -993,7 +1141,7 @@ type GroupLimits struct {
 
 func (x *GroupLimits) Reset() {
 	*x = GroupLimits{}
-	mi := &file_ltspb_admin_service_proto_msgTypes[8]
+	mi := &file_ltspb_admin_service_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1005,7 +1153,7 @@ func (x *GroupLimits) String() string {
 func (*GroupLimits) ProtoMessage() {}
 
 func (x *GroupLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_admin_service_proto_msgTypes[8]
+	mi := &file_ltspb_admin_service_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1018,7 +1166,7 @@ func (x *GroupLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupLimits.ProtoReflect.Descriptor instead.
 func (*GroupLimits) Descriptor() ([]byte, []int) {
-	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{8}
+	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *GroupLimits) GetBacklog() int64 {
@@ -1122,7 +1270,7 @@ type KeyLimits struct {
 
 func (x *KeyLimits) Reset() {
 	*x = KeyLimits{}
-	mi := &file_ltspb_admin_service_proto_msgTypes[9]
+	mi := &file_ltspb_admin_service_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1134,7 +1282,7 @@ func (x *KeyLimits) String() string {
 func (*KeyLimits) ProtoMessage() {}
 
 func (x *KeyLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_admin_service_proto_msgTypes[9]
+	mi := &file_ltspb_admin_service_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1147,7 +1295,7 @@ func (x *KeyLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyLimits.ProtoReflect.Descriptor instead.
 func (*KeyLimits) Descriptor() ([]byte, []int) {
-	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{9}
+	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *KeyLimits) GetMaxRunning() int32 {
@@ -1197,7 +1345,7 @@ type SetKeyLimitsRequest struct {
 
 func (x *SetKeyLimitsRequest) Reset() {
 	*x = SetKeyLimitsRequest{}
-	mi := &file_ltspb_admin_service_proto_msgTypes[10]
+	mi := &file_ltspb_admin_service_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1209,7 +1357,7 @@ func (x *SetKeyLimitsRequest) String() string {
 func (*SetKeyLimitsRequest) ProtoMessage() {}
 
 func (x *SetKeyLimitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_admin_service_proto_msgTypes[10]
+	mi := &file_ltspb_admin_service_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1222,7 +1370,7 @@ func (x *SetKeyLimitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetKeyLimitsRequest.ProtoReflect.Descriptor instead.
 func (*SetKeyLimitsRequest) Descriptor() ([]byte, []int) {
-	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{10}
+	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SetKeyLimitsRequest) GetNodeGroup() string {
@@ -1273,7 +1421,7 @@ type SetKeyLimitsResponse struct {
 
 func (x *SetKeyLimitsResponse) Reset() {
 	*x = SetKeyLimitsResponse{}
-	mi := &file_ltspb_admin_service_proto_msgTypes[11]
+	mi := &file_ltspb_admin_service_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1285,7 +1433,7 @@ func (x *SetKeyLimitsResponse) String() string {
 func (*SetKeyLimitsResponse) ProtoMessage() {}
 
 func (x *SetKeyLimitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_admin_service_proto_msgTypes[11]
+	mi := &file_ltspb_admin_service_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1298,7 +1446,7 @@ func (x *SetKeyLimitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetKeyLimitsResponse.ProtoReflect.Descriptor instead.
 func (*SetKeyLimitsResponse) Descriptor() ([]byte, []int) {
-	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{11}
+	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SetKeyLimitsResponse) GetLimits() *KeyLimits {
@@ -1333,7 +1481,7 @@ type SetGroupLimitsRequest struct {
 
 func (x *SetGroupLimitsRequest) Reset() {
 	*x = SetGroupLimitsRequest{}
-	mi := &file_ltspb_admin_service_proto_msgTypes[12]
+	mi := &file_ltspb_admin_service_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1345,7 +1493,7 @@ func (x *SetGroupLimitsRequest) String() string {
 func (*SetGroupLimitsRequest) ProtoMessage() {}
 
 func (x *SetGroupLimitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_admin_service_proto_msgTypes[12]
+	mi := &file_ltspb_admin_service_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1358,7 +1506,7 @@ func (x *SetGroupLimitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGroupLimitsRequest.ProtoReflect.Descriptor instead.
 func (*SetGroupLimitsRequest) Descriptor() ([]byte, []int) {
-	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{12}
+	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SetGroupLimitsRequest) GetNodeGroup() string {
@@ -1406,7 +1554,7 @@ type SetGroupLimitsResponse struct {
 
 func (x *SetGroupLimitsResponse) Reset() {
 	*x = SetGroupLimitsResponse{}
-	mi := &file_ltspb_admin_service_proto_msgTypes[13]
+	mi := &file_ltspb_admin_service_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1418,7 +1566,7 @@ func (x *SetGroupLimitsResponse) String() string {
 func (*SetGroupLimitsResponse) ProtoMessage() {}
 
 func (x *SetGroupLimitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_admin_service_proto_msgTypes[13]
+	mi := &file_ltspb_admin_service_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1431,7 +1579,7 @@ func (x *SetGroupLimitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGroupLimitsResponse.ProtoReflect.Descriptor instead.
 func (*SetGroupLimitsResponse) Descriptor() ([]byte, []int) {
-	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{13}
+	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SetGroupLimitsResponse) GetLimits() *GroupLimits {
@@ -1482,7 +1630,7 @@ type ListNodesRequest struct {
 
 func (x *ListNodesRequest) Reset() {
 	*x = ListNodesRequest{}
-	mi := &file_ltspb_admin_service_proto_msgTypes[14]
+	mi := &file_ltspb_admin_service_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1494,7 +1642,7 @@ func (x *ListNodesRequest) String() string {
 func (*ListNodesRequest) ProtoMessage() {}
 
 func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_admin_service_proto_msgTypes[14]
+	mi := &file_ltspb_admin_service_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1507,7 +1655,7 @@ func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNodesRequest.ProtoReflect.Descriptor instead.
 func (*ListNodesRequest) Descriptor() ([]byte, []int) {
-	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{14}
+	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ListNodesRequest) GetMayRun() string {
@@ -1552,7 +1700,7 @@ type ListNodesResponse struct {
 
 func (x *ListNodesResponse) Reset() {
 	*x = ListNodesResponse{}
-	mi := &file_ltspb_admin_service_proto_msgTypes[15]
+	mi := &file_ltspb_admin_service_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1564,7 +1712,7 @@ func (x *ListNodesResponse) String() string {
 func (*ListNodesResponse) ProtoMessage() {}
 
 func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_admin_service_proto_msgTypes[15]
+	mi := &file_ltspb_admin_service_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1577,7 +1725,7 @@ func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNodesResponse.ProtoReflect.Descriptor instead.
 func (*ListNodesResponse) Descriptor() ([]byte, []int) {
-	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{15}
+	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ListNodesResponse) GetNodes() []*Node {
@@ -1657,7 +1805,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_ltspb_admin_service_proto_msgTypes[16]
+	mi := &file_ltspb_admin_service_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1669,7 +1817,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_admin_service_proto_msgTypes[16]
+	mi := &file_ltspb_admin_service_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1682,7 +1830,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{16}
+	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Node) GetKind() NodeKind {
@@ -1884,7 +2032,7 @@ type TrackerHealth struct {
 
 func (x *TrackerHealth) Reset() {
 	*x = TrackerHealth{}
-	mi := &file_ltspb_admin_service_proto_msgTypes[17]
+	mi := &file_ltspb_admin_service_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1896,7 +2044,7 @@ func (x *TrackerHealth) String() string {
 func (*TrackerHealth) ProtoMessage() {}
 
 func (x *TrackerHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_admin_service_proto_msgTypes[17]
+	mi := &file_ltspb_admin_service_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1909,7 +2057,7 @@ func (x *TrackerHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrackerHealth.ProtoReflect.Descriptor instead.
 func (*TrackerHealth) Descriptor() ([]byte, []int) {
-	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{17}
+	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *TrackerHealth) GetNodeId() string {
@@ -1955,7 +2103,7 @@ type NodeResource struct {
 
 func (x *NodeResource) Reset() {
 	*x = NodeResource{}
-	mi := &file_ltspb_admin_service_proto_msgTypes[18]
+	mi := &file_ltspb_admin_service_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1967,7 +2115,7 @@ func (x *NodeResource) String() string {
 func (*NodeResource) ProtoMessage() {}
 
 func (x *NodeResource) ProtoReflect() protoreflect.Message {
-	mi := &file_ltspb_admin_service_proto_msgTypes[18]
+	mi := &file_ltspb_admin_service_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1980,7 +2128,7 @@ func (x *NodeResource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeResource.ProtoReflect.Descriptor instead.
 func (*NodeResource) Descriptor() ([]byte, []int) {
-	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{18}
+	return file_ltspb_admin_service_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *NodeResource) GetName() string {
@@ -2097,7 +2245,20 @@ const file_ltspb_admin_service_proto_rawDesc = "" +
 	"\x0esearched_after\x18\x03 \x01(\x03R\rsearchedAfter\x12\x1a\n" +
 	"\bfiltered\x18\x04 \x01(\bR\bfiltered\x123\n" +
 	"\x13all_filters_applied\x18\x05 \x01(\bH\x00R\x11allFiltersApplied\x88\x01\x01B\x16\n" +
-	"\x14_all_filters_applied\"\x84\x06\n" +
+	"\x14_all_filters_applied\"\x9c\x01\n" +
+	"\x0fListLogsRequest\x12\x1f\n" +
+	"\vinstance_id\x18\x01 \x01(\tR\n" +
+	"instanceId\x12\x18\n" +
+	"\aattempt\x18\x02 \x01(\x05R\aattempt\x12\x1b\n" +
+	"\tpage_size\x18\x03 \x01(\x05R\bpageSize\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x04 \x01(\tR\tpageToken\x12\x12\n" +
+	"\x04last\x18\x05 \x01(\x05R\x04last\"\x81\x01\n" +
+	"\x10ListLogsResponse\x12$\n" +
+	"\x05lines\x18\x01 \x03(\v2\x0e.ltspb.LogLineR\x05lines\x12&\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x1f\n" +
+	"\vstart_token\x18\x03 \x01(\tR\n" +
+	"startToken\"\x84\x06\n" +
 	"\vGroupLimits\x12\x1d\n" +
 	"\abacklog\x18\x01 \x01(\x03H\x00R\abacklog\x88\x01\x01\x12$\n" +
 	"\vmax_running\x18\x02 \x01(\x05H\x01R\n" +
@@ -2236,7 +2397,7 @@ const file_ltspb_admin_service_proto_rawDesc = "" +
 	"\x12NODE_STATE_DRAINED\x10\x05\x12\x1a\n" +
 	"\x16NODE_STATE_UNREACHABLE\x10\x06\x12\x13\n" +
 	"\x0fNODE_STATE_GONE\x10\a\x12\x16\n" +
-	"\x12NODE_STATE_CUT_OFF\x10\bB Z\x1elight-task-scheduler/lts/ltspbb\x06proto3"
+	"\x12NODE_STATE_CUT_OFF\x10\bB)Z'light-task-scheduler/lts/internal/ltspbb\x06proto3"
 
 var (
 	file_ltspb_admin_service_proto_rawDescOnce sync.Once
@@ -2251,7 +2412,7 @@ func file_ltspb_admin_service_proto_rawDescGZIP() []byte {
 }
 
 var file_ltspb_admin_service_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_ltspb_admin_service_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
+var file_ltspb_admin_service_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
 var file_ltspb_admin_service_proto_goTypes = []any{
 	(NodeKind)(0),                  // 0: ltspb.NodeKind
 	(NodeState)(0),                 // 1: ltspb.NodeState
@@ -2263,56 +2424,60 @@ var file_ltspb_admin_service_proto_goTypes = []any{
 	(*RefusedWait)(nil),            // 7: ltspb.RefusedWait
 	(*ListInstancesRequest)(nil),   // 8: ltspb.ListInstancesRequest
 	(*ListInstancesResponse)(nil),  // 9: ltspb.ListInstancesResponse
-	(*GroupLimits)(nil),            // 10: ltspb.GroupLimits
-	(*KeyLimits)(nil),              // 11: ltspb.KeyLimits
-	(*SetKeyLimitsRequest)(nil),    // 12: ltspb.SetKeyLimitsRequest
-	(*SetKeyLimitsResponse)(nil),   // 13: ltspb.SetKeyLimitsResponse
-	(*SetGroupLimitsRequest)(nil),  // 14: ltspb.SetGroupLimitsRequest
-	(*SetGroupLimitsResponse)(nil), // 15: ltspb.SetGroupLimitsResponse
-	(*ListNodesRequest)(nil),       // 16: ltspb.ListNodesRequest
-	(*ListNodesResponse)(nil),      // 17: ltspb.ListNodesResponse
-	(*Node)(nil),                   // 18: ltspb.Node
-	(*TrackerHealth)(nil),          // 19: ltspb.TrackerHealth
-	(*NodeResource)(nil),           // 20: ltspb.NodeResource
-	nil,                            // 21: ltspb.GroupLimits.TypesEntry
-	nil,                            // 22: ltspb.SetGroupLimitsResponse.DeclaredLimitsEntry
-	(*Instance)(nil),               // 23: ltspb.Instance
-	(EndCause)(0),                  // 24: ltspb.EndCause
-	(*StreamSettings)(nil),         // 25: ltspb.StreamSettings
-	(InstanceState)(0),             // 26: ltspb.InstanceState
-	(FailureState)(0),              // 27: ltspb.FailureState
-	(*TypeLimits)(nil),             // 28: ltspb.TypeLimits
+	(*ListLogsRequest)(nil),        // 10: ltspb.ListLogsRequest
+	(*ListLogsResponse)(nil),       // 11: ltspb.ListLogsResponse
+	(*GroupLimits)(nil),            // 12: ltspb.GroupLimits
+	(*KeyLimits)(nil),              // 13: ltspb.KeyLimits
+	(*SetKeyLimitsRequest)(nil),    // 14: ltspb.SetKeyLimitsRequest
+	(*SetKeyLimitsResponse)(nil),   // 15: ltspb.SetKeyLimitsResponse
+	(*SetGroupLimitsRequest)(nil),  // 16: ltspb.SetGroupLimitsRequest
+	(*SetGroupLimitsResponse)(nil), // 17: ltspb.SetGroupLimitsResponse
+	(*ListNodesRequest)(nil),       // 18: ltspb.ListNodesRequest
+	(*ListNodesResponse)(nil),      // 19: ltspb.ListNodesResponse
+	(*Node)(nil),                   // 20: ltspb.Node
+	(*TrackerHealth)(nil),          // 21: ltspb.TrackerHealth
+	(*NodeResource)(nil),           // 22: ltspb.NodeResource
+	nil,                            // 23: ltspb.GroupLimits.TypesEntry
+	nil,                            // 24: ltspb.SetGroupLimitsResponse.DeclaredLimitsEntry
+	(*Instance)(nil),               // 25: ltspb.Instance
+	(EndCause)(0),                  // 26: ltspb.EndCause
+	(*StreamSettings)(nil),         // 27: ltspb.StreamSettings
+	(InstanceState)(0),             // 28: ltspb.InstanceState
+	(FailureState)(0),              // 29: ltspb.FailureState
+	(*LogLine)(nil),                // 30: ltspb.LogLine
+	(*TypeLimits)(nil),             // 31: ltspb.TypeLimits
 }
 var file_ltspb_admin_service_proto_depIdxs = []int32{
-	23, // 0: ltspb.GetInstanceResponse.instance:type_name -> ltspb.Instance
-	24, // 1: ltspb.GetInstanceResponse.left_out_cause:type_name -> ltspb.EndCause
-	25, // 2: ltspb.GetInstanceResponse.schedule_stream:type_name -> ltspb.StreamSettings
+	25, // 0: ltspb.GetInstanceResponse.instance:type_name -> ltspb.Instance
+	26, // 1: ltspb.GetInstanceResponse.left_out_cause:type_name -> ltspb.EndCause
+	27, // 2: ltspb.GetInstanceResponse.schedule_stream:type_name -> ltspb.StreamSettings
 	5,  // 3: ltspb.WatchEndsRequest.runs:type_name -> ltspb.AwaitedRun
-	23, // 4: ltspb.WatchEndsResponse.instances:type_name -> ltspb.Instance
+	25, // 4: ltspb.WatchEndsResponse.instances:type_name -> ltspb.Instance
 	7,  // 5: ltspb.WatchEndsResponse.refusals:type_name -> ltspb.RefusedWait
-	26, // 6: ltspb.ListInstancesRequest.states:type_name -> ltspb.InstanceState
-	27, // 7: ltspb.ListInstancesRequest.failure_state:type_name -> ltspb.FailureState
-	23, // 8: ltspb.ListInstancesResponse.instances:type_name -> ltspb.Instance
-	21, // 9: ltspb.GroupLimits.types:type_name -> ltspb.GroupLimits.TypesEntry
-	11, // 10: ltspb.SetKeyLimitsRequest.limits:type_name -> ltspb.KeyLimits
-	11, // 11: ltspb.SetKeyLimitsRequest.expected_limits:type_name -> ltspb.KeyLimits
-	11, // 12: ltspb.SetKeyLimitsResponse.limits:type_name -> ltspb.KeyLimits
-	10, // 13: ltspb.SetGroupLimitsRequest.limits:type_name -> ltspb.GroupLimits
-	10, // 14: ltspb.SetGroupLimitsRequest.expected_limits:type_name -> ltspb.GroupLimits
-	10, // 15: ltspb.SetGroupLimitsResponse.limits:type_name -> ltspb.GroupLimits
-	22, // 16: ltspb.SetGroupLimitsResponse.declared_limits:type_name -> ltspb.SetGroupLimitsResponse.DeclaredLimitsEntry
-	18, // 17: ltspb.ListNodesResponse.nodes:type_name -> ltspb.Node
-	0,  // 18: ltspb.Node.kind:type_name -> ltspb.NodeKind
-	1,  // 19: ltspb.Node.state:type_name -> ltspb.NodeState
-	20, // 20: ltspb.Node.resources:type_name -> ltspb.NodeResource
-	19, // 21: ltspb.Node.health:type_name -> ltspb.TrackerHealth
-	28, // 22: ltspb.GroupLimits.TypesEntry.value:type_name -> ltspb.TypeLimits
-	28, // 23: ltspb.SetGroupLimitsResponse.DeclaredLimitsEntry.value:type_name -> ltspb.TypeLimits
-	24, // [24:24] is the sub-list for method output_type
-	24, // [24:24] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	28, // 6: ltspb.ListInstancesRequest.states:type_name -> ltspb.InstanceState
+	29, // 7: ltspb.ListInstancesRequest.failure_state:type_name -> ltspb.FailureState
+	25, // 8: ltspb.ListInstancesResponse.instances:type_name -> ltspb.Instance
+	30, // 9: ltspb.ListLogsResponse.lines:type_name -> ltspb.LogLine
+	23, // 10: ltspb.GroupLimits.types:type_name -> ltspb.GroupLimits.TypesEntry
+	13, // 11: ltspb.SetKeyLimitsRequest.limits:type_name -> ltspb.KeyLimits
+	13, // 12: ltspb.SetKeyLimitsRequest.expected_limits:type_name -> ltspb.KeyLimits
+	13, // 13: ltspb.SetKeyLimitsResponse.limits:type_name -> ltspb.KeyLimits
+	12, // 14: ltspb.SetGroupLimitsRequest.limits:type_name -> ltspb.GroupLimits
+	12, // 15: ltspb.SetGroupLimitsRequest.expected_limits:type_name -> ltspb.GroupLimits
+	12, // 16: ltspb.SetGroupLimitsResponse.limits:type_name -> ltspb.GroupLimits
+	24, // 17: ltspb.SetGroupLimitsResponse.declared_limits:type_name -> ltspb.SetGroupLimitsResponse.DeclaredLimitsEntry
+	20, // 18: ltspb.ListNodesResponse.nodes:type_name -> ltspb.Node
+	0,  // 19: ltspb.Node.kind:type_name -> ltspb.NodeKind
+	1,  // 20: ltspb.Node.state:type_name -> ltspb.NodeState
+	22, // 21: ltspb.Node.resources:type_name -> ltspb.NodeResource
+	21, // 22: ltspb.Node.health:type_name -> ltspb.TrackerHealth
+	31, // 23: ltspb.GroupLimits.TypesEntry.value:type_name -> ltspb.TypeLimits
+	31, // 24: ltspb.SetGroupLimitsResponse.DeclaredLimitsEntry.value:type_name -> ltspb.TypeLimits
+	25, // [25:25] is the sub-list for method output_type
+	25, // [25:25] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_ltspb_admin_service_proto_init() }
@@ -2325,18 +2490,18 @@ func file_ltspb_admin_service_proto_init() {
 	file_ltspb_admin_service_proto_msgTypes[0].OneofWrappers = []any{}
 	file_ltspb_admin_service_proto_msgTypes[1].OneofWrappers = []any{}
 	file_ltspb_admin_service_proto_msgTypes[7].OneofWrappers = []any{}
-	file_ltspb_admin_service_proto_msgTypes[8].OneofWrappers = []any{}
-	file_ltspb_admin_service_proto_msgTypes[9].OneofWrappers = []any{}
-	file_ltspb_admin_service_proto_msgTypes[12].OneofWrappers = []any{}
-	file_ltspb_admin_service_proto_msgTypes[13].OneofWrappers = []any{}
-	file_ltspb_admin_service_proto_msgTypes[16].OneofWrappers = []any{}
+	file_ltspb_admin_service_proto_msgTypes[10].OneofWrappers = []any{}
+	file_ltspb_admin_service_proto_msgTypes[11].OneofWrappers = []any{}
+	file_ltspb_admin_service_proto_msgTypes[14].OneofWrappers = []any{}
+	file_ltspb_admin_service_proto_msgTypes[15].OneofWrappers = []any{}
+	file_ltspb_admin_service_proto_msgTypes[18].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ltspb_admin_service_proto_rawDesc), len(file_ltspb_admin_service_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   21,
+			NumMessages:   23,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -655,7 +655,7 @@ const file_ltspb_feedback_service_proto_rawDesc = "" +
 	"\x0escheduled_time\x18\f \x01(\x03R\rscheduledTime\x12\x1c\n" +
 	"\ttruncated\x18\r \x01(\bR\ttruncated\x12\x17\n" +
 	"\x04type\x18\x0e \x01(\tH\x00R\x04type\x88\x01\x01B\a\n" +
-	"\x05_typeB Z\x1elight-task-scheduler/lts/ltspbb\x06proto3"
+	"\x05_typeB)Z'light-task-scheduler/lts/internal/ltspbb\x06proto3"
 
 var (
 	file_ltspb_feedback_service_proto_rawDescOnce sync.Once
