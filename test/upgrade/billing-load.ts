@@ -26,15 +26,20 @@ function jobsOf(customer: number): Library.JobInput[] {
     type,
     payload: `${type} ${customer}`,
   });
+  const transfer = (kind: string): { node_group: string; type: string; payload: string } => ({
+    node_group: 'python',
+    type: 'transfer',
+    payload: JSON.stringify({ name: `${kind} ${customer}` }),
+  });
   const steps = [
     { name: 'check', job: { type: 'record', payload: `payout ${customer} checked` } },
     { name: 'ok', after: ['check'], job: { wait: { approval: true } } },
-    { name: 'pay', after: ['ok'], job: { node_group: 'python', type: 'transfer', payload: `payout ${customer}` } },
+    { name: 'pay', after: ['ok'], job: transfer('payout') },
   ];
   return [
     { ...job('slow'), limit_key: 'account' },
     job('dunning'),
-    { ...job('transfer'), node_group: 'python' },
+    { ...job('transfer'), ...transfer('transfer') },
     { task_id: `payout-${customer}`, node_group: group, workflow: { steps } },
   ];
 }

@@ -3,21 +3,22 @@
 import sys
 import time
 
-from light_task_scheduler import Client, Sleep, Task, Worker
+from light_task_scheduler import App, Client, Sleep, current_job
 
 url, access, effects = sys.argv[1:]
-worker = Worker(Client(url, access=access), "python", threads=8)
+app = App(Client(url, access=access), "python")
 
 
-@worker.runner("transfer")
-def transfer(task: Task) -> None:
+@app.job("transfer")
+def transfer(name: str) -> None:
+    job = current_job()
     with open(effects, "a") as file:
-        file.write(f"{task.payload.decode()} {'credited' if task.checkpoint else 'debited'}\n")
+        file.write(f"{name} {'credited' if job.checkpoint else 'debited'}\n")
     # Long enough for each stop of a node to meet running jobs.
     time.sleep(0.3)
-    if not task.checkpoint:
-        task.save(True)
+    if not job.checkpoint:
+        job.save(True)
         raise Sleep(5)
 
 
-worker.run()
+app.worker(threads=8).run()

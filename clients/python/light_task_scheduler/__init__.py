@@ -17,6 +17,9 @@ import sys
 if sys.version_info < (3, 15):
     raise ImportError(f"light_task_scheduler needs Python 3.15 or newer, but this is Python {sys.version.split()[0]}")
 
+# `lazy import` would be a syntax error for an older Python, and hide the message above.
+__lazy_modules__ = [f"{__name__}._worker"]
+
 from ._app.app import App
 from ._app.context import JobContext, current_job
 from ._app.feed import FeedItem
@@ -25,25 +28,30 @@ from ._app.job import Job
 from ._app.limits import GroupLimits, KeyLimits, Limits, TypeLimits
 from ._app.live_schedules import Schedules, ScheduleStatus
 from ._app.new_job import NewJob
+from ._app.operations import ListedRun, Retried, RunFilter
 from ._app.options import JobOptions
 from ._app.run import Run
-from ._app.status import JobResult, PartCounts, RunState, RunStatus
+from ._app.schedules import Applied, AppliedChange
+from ._app.status import CancelOutcome, JobResult, LogLine, PartCounts, RunState, RunStatus
+from ._app.worker_options import WorkerOptions
 from ._app.workflow import Step, Workflow
 from ._client import Client
+from ._data_range import Period, Shard
 from ._durable.items import Received, StepOptions
 from ._ended_parts import EndedParts, PartResult
 from ._errors import (
-    BatchFailed, DoNotRetry, JobFailed, LtsError, PartFailed, RetryLater, Sleep, StepFailed, Stopped, Suspended,
+    BatchFailed, DoNotRetry, JobFailed, LtsError, PartFailed, RetryLater, Sleep, StepFailed, Stopped, SubmitResult,
+    Suspended,
 )
 from ._logs import TaskLogHandler
 from ._one_part import Part
-from ._task import Period, Shard, Task
 from ._worker import Worker
 
 __all__ = [
-    "App", "BatchFailed", "Client", "DoNotRetry", "EndedParts", "EndedRun", "FeedItem", "GroupLimits", "Job",
-    "JobContext", "JobFailed", "JobOptions", "JobResult", "KeyLimits", "Limits", "LtsError", "NewJob", "Part",
-    "PartCounts", "PartFailed", "PartResult", "Period", "Received", "RetryLater", "Run", "RunState", "RunStatus",
-    "ScheduleStatus", "Schedules", "Shard", "Sleep", "Step", "StepFailed", "StepOptions", "Stopped", "Suspended",
-    "Task", "TaskLogHandler", "TypeLimits", "Worker", "Workflow", "current_job",
+    "App", "Applied", "AppliedChange", "BatchFailed", "CancelOutcome", "Client", "DoNotRetry", "EndedParts",
+    "EndedRun", "FeedItem", "GroupLimits", "Job", "JobContext", "JobFailed", "JobOptions", "JobResult", "KeyLimits",
+    "Limits", "ListedRun", "LogLine", "LtsError", "NewJob", "Part", "PartCounts", "PartFailed", "PartResult", "Period",
+    "Received", "Retried", "RetryLater", "Run", "RunFilter", "RunState", "RunStatus", "ScheduleStatus", "Schedules",
+    "Shard", "Sleep", "Step", "StepFailed", "StepOptions", "Stopped", "SubmitResult", "Suspended", "TaskLogHandler",
+    "TypeLimits", "Worker", "WorkerOptions", "Workflow", "current_job",
 ]  # fmt: skip

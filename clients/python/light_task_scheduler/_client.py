@@ -10,7 +10,7 @@ from concurrent.futures import Future
 from typing import Any
 
 from ._durations import Duration, seconds_of
-from ._errors import BatchFailed, LtsError
+from ._errors import BatchFailed, LtsError, SubmitResult
 from ._http import CALL_TIMEOUT, Consoles, retry_pause
 from ._jobs import batches, is_schedule, new_job, with_ids
 from ._namespace import check_namespace, in_namespace, require_own_run
@@ -32,6 +32,23 @@ def is_refused(result: Json) -> bool:
 def may_repeat(result: Json) -> bool:
     """Whether a job was refused for a temporary reason."""
     return is_refused(result) and bool(result.get("may_repeat"))
+
+
+def _submit_results(results: list[Json]) -> list[SubmitResult]:
+    return [
+        SubmitResult(
+            instance_id=each.get("existing_instance_id" if _is_duplicate(each) else "instance_id", ""),
+            is_stored=not is_refused(each),
+            may_be_stored=bool(each.get("may_be_stored")),
+            reason=each.get("reason", ""),
+            message=each.get("message", ""),
+        )
+        for each in results
+    ]
+
+
+def _is_duplicate(result: Json) -> bool:
+    return bool(result["outcome"] == "SUBMIT_OUTCOME_DUPLICATE_IGNORED")
 
 
 class Client:
@@ -63,53 +80,6 @@ class Client:
         # By process id, because a fork does not copy the thread that serves them.
         self._waits: dict[int, Waits] = {}
 
-    def submit(self, *, timeout: Duration | None = None, **job: Any) -> Json:
-        """Submits a job, and returns the result with `instance_id` and `outcome` once the job is durable.
-
-        `payload` is text or bytes, and `payload_json` any JSON value. After an LtsError that `is_transient`, the job
-        may run: to send it again safely, give the same `request_id`, or `instance_id=error.instance_id`.
-        """
-        written = new_job(job)
-        try:
-            result: Json = self.call("JobService/SubmitJob", {"job": written}, retry_for=timeout)["result"]
-        except LtsError as error:
-            error.instance_id = written["instance_id"]
-            raise
-        self._note(job, result)
-        return result
-
-    def submit_many(self, jobs: Iterable[Mapping[str, Any]], *, timeout: Duration | None = None) -> list[Json]:
-        """Submits jobs in batches, and returns their results in order. Raises BatchFailed unless all are durable."""
-        written = [new_job(job) for job in jobs]
-        results = [{"instance_id": job["instance_id"], "outcome": "SUBMIT_OUTCOME_REJECTED"} for job in written]
-        # The gateway would refuse all jobs of a call for one such name.
-        for job, result in zip(written, results):
-            if refusal := broken_name_refusal(job):
-                result.update(reason="INVALID_ARGUMENT", message=refusal)
-        valid_jobs = [job for job, result in zip(written, results) if "reason" not in result]
-        seconds = self._timeout if timeout is None else seconds_of(timeout)
-        rest = iter([result for result in results if "reason" not in result])
-        try:
-            for batch in batches(valid_jobs, 1_000):
-                self._submit_batch(list(zip(batch, rest)), seconds)
-        except LtsError as error:
-            raise BatchFailed(error.reason, error.message, error.status, results) from error
-        if refused := [each for each in results if is_refused(each)]:
-            message = f"{len(refused)} of {len(results)} jobs were refused; the first: {refused[0].get('message')}"
-            status = 503 if all(map(may_repeat, refused)) else 400
-            raise BatchFailed(refused[0].get("reason", "NOT_OWNER"), message, status, results)
-        return results
-
-    def get_by_request_id(self, node_group: str, request_id: str) -> Json:
-        """Returns the run that was submitted with a `request_id`."""
-        name = {"node_group": node_group, "request_id": request_id}
-        instance: Json = self.call("AdminService/GetInstance", name)["instance"]
-        return instance
-
-    def cancel_by_request_id(self, node_group: str, request_id: str) -> Json:
-        """Cancels the run that was submitted with a `request_id`."""
-        return self.call("JobService/CancelJob", {"node_group": node_group, "request_id": request_id})
-
     def call(
         self, method: str, request: Json, *, retry_for: Duration | None = None, timeout: Duration | None = None
     ) -> Json:
@@ -138,9 +108,37 @@ class Client:
         """Like `call`, without blocking the event loop."""
         return await off_loop(lambda: self.call(method, request, retry_for=retry_for))
 
-    async def asubmit(self, *, timeout: Duration | None = None, **job: Any) -> Json:
-        """Like `submit`, without blocking the event loop."""
-        return await off_loop(lambda: self.submit(timeout=timeout, **job))
+    def _submit(self, **job: Any) -> Json:
+        """Submits the fields of a job, and returns the SubmitResult of the contract once the job is durable."""
+        written = new_job(job)
+        try:
+            result: Json = self.call("JobService/SubmitJob", {"job": written})["result"]
+        except LtsError as error:
+            error.instance_id = written["instance_id"]
+            raise
+        self._note(job, result)
+        return result
+
+    def _submit_many(self, jobs: Iterable[Mapping[str, Any]], no_fail_store: bool = False) -> list[Json]:
+        """Submits jobs in batches, and returns their results in order. Raises BatchFailed unless all are durable."""
+        written = [new_job(job) for job in jobs]
+        results = [{"instance_id": job["instance_id"], "outcome": "SUBMIT_OUTCOME_REJECTED"} for job in written]
+        # The gateway would refuse all jobs of a call for one such name.
+        for job, result in zip(written, results):
+            if refusal := broken_name_refusal(job):
+                result.update(reason="INVALID_ARGUMENT", message=refusal)
+        valid_jobs = [job for job, result in zip(written, results) if "reason" not in result]
+        rest = iter([result for result in results if "reason" not in result])
+        try:
+            for batch in batches(valid_jobs, 1_000):
+                self._submit_batch(list(zip(batch, rest)), no_fail_store)
+        except LtsError as error:
+            raise BatchFailed(error.reason, error.message, error.status, _submit_results(results)) from error
+        if refused := [each for each in results if is_refused(each)]:
+            message = f"{len(refused)} of {len(results)} jobs were refused; the first: {refused[0].get('message')}"
+            status = 503 if all(map(may_repeat, refused)) else 400
+            raise BatchFailed(refused[0].get("reason", "NOT_OWNER"), message, status, _submit_results(results))
+        return results
 
     def _wait(self, instance_id: str, timeout: Duration | None) -> Json:
         """Returns a run once it has SUCCEEDED; its `message` is the result. Raises JobFailed, or TimeoutError."""
@@ -160,7 +158,7 @@ class Client:
         return self.call("JobService/CancelJob", {**name, "node_group": group, "skip_handlers": skip_handlers})
 
     def _insert(self, db: object, job: Json) -> Json:
-        """Like `submit`, in the transaction of `db`, and without a call."""
+        """Like `_submit`, in the transaction of `db`, and without a call."""
         row = new_row(self._namespace, job)
         insert_row(db, row)
         return self._result_of_row(job, row)
@@ -185,17 +183,17 @@ class Client:
             self._stored[result["instance_id"]] = {key: job[key] for key in ("node_group", "request_id") if key in job}
             if len(self._stored) > 100_000:
                 self._stored.popitem(last=False)
-        elif result["outcome"] == "SUBMIT_OUTCOME_DUPLICATE_IGNORED" and is_schedule(job):
+        elif _is_duplicate(result) and is_schedule(job):
             warnings.warn(f"schedule {job.get('task_id')} exists and stays as it is; replace_on_exist changes it")
 
-    def _submit_batch(self, unsent: list[tuple[Json, Json]], timeout: float) -> None:
+    def _submit_batch(self, unsent: list[tuple[Json, Json]], no_fail_store: bool) -> None:
         """Sends each job, and fills in the result beside it."""
-        until = time.monotonic() + timeout
+        until = time.monotonic() + self._timeout
         for failures in itertools.count():
             doubts = [result.get("may_be_stored") for _, result in unsent]
             for _, result in unsent:
                 result["may_be_stored"] = True
-            request = {"jobs": [job for job, _ in unsent]}
+            request = {"jobs": [job for job, _ in unsent], "no_fail_store": no_fail_store}
             answers = self.call("JobService/SubmitJobs", request, retry_for=until - time.monotonic())["results"]
             for (job, result), answer, had_doubt in zip(unsent, answers, doubts):
                 result.clear()

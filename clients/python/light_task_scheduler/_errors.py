@@ -3,12 +3,13 @@
 import math
 from collections.abc import Callable
 from contextvars import ContextVar
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple, cast
 
 from ._durations import Duration, seconds_of
 from ._values import Json
 
 if TYPE_CHECKING:
+    from ._app.status import RunState
     from ._sqlalchemy import Commit
 
 #: Returns the commit of the caller's open writes in SQLAlchemy, if it has any.
@@ -18,7 +19,7 @@ open_commit: ContextVar[Callable[[], Commit | None]] = ContextVar("open_commit",
 class LtsError(Exception):
     """A refusal or a failed call. `reason` is stable, such as INVALID_ARGUMENT; `status` is 0 without a reply."""
 
-    #: Id of the job that `Client.submit` was sending.
+    #: Id of the job that a submit was sending.
     instance_id = ""
 
     def __init__(self, reason: str, message: str, status: int = 0) -> None:
@@ -40,20 +41,21 @@ class JobFailed(Exception):
 
     def __init__(self, instance: Json) -> None:
         super().__init__(instance)
-        self.instance = instance
+        self._instance = instance
+        self.instance_id: str = instance["instance_id"]
 
     @property
-    def state(self) -> str:
+    def state(self) -> RunState:
         """The final state, such as FAILED or CANCELLED."""
-        return str(self.instance["state"]).removeprefix("INSTANCE_STATE_")
+        return cast("RunState", self._instance["state"].removeprefix("INSTANCE_STATE_"))
 
     @property
     def message(self) -> str:
         """The error of the last attempt."""
-        return str(self.instance.get("message", ""))
+        return str(self._instance.get("message", ""))
 
     def __str__(self) -> str:
-        return f"run {self.instance['instance_id']} ended {self.instance['state']}: {self.instance.get('message', '')}"
+        return f"run {self.instance_id} ended {self._instance['state']}: {self.message}"
 
 
 class DoNotRetry(Exception):
@@ -128,10 +130,22 @@ class PartFailed(DoNotRetry):
         return f"part {self.part} failed: {self.message}"
 
 
-class BatchFailed(LtsError):
-    """`Client.submit_many` has not stored all jobs. `results` has an entry for each job, with its `instance_id`."""
+class SubmitResult(NamedTuple):
+    """What has become of one job of `App.submit_many`."""
 
-    def __init__(self, reason: str, message: str, status: int = 0, results: list[Json] | None = None) -> None:
+    instance_id: str
+    is_stored: bool
+    #: Whether a job that was not confirmed may run anyway.
+    may_be_stored: bool
+    #: The reason and the message of its refusal, if it got one.
+    reason: str
+    message: str
+
+
+class BatchFailed(LtsError):
+    """`App.submit_many` has not stored all jobs. `results` has an entry for each job, in their order."""
+
+    def __init__(self, reason: str, message: str, status: int = 0, results: list[SubmitResult] | None = None) -> None:
         super().__init__(reason, message, status)
         self.results = results or []
 

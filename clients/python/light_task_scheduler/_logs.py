@@ -2,7 +2,7 @@
 
 import logging
 
-from ._link import current_link
+lazy from ._link import current_link
 
 logger = logging.getLogger("light_task_scheduler")
 _LEVELS = ((logging.ERROR, "ERROR"), (logging.WARNING, "WARN"), (logging.INFO, "INFO"))

@@ -15,6 +15,7 @@ from ._link import Link, interruption
 from ._namespace import in_namespace
 from ._played import now_ms
 from ._texts import name_refusal
+from ._tracing import TRACE_FIELDS
 from ._values import Json, encode
 
 _LIVE_STATES = ["WAITING", "READY", "EXECUTING", "CANCELLING"]
@@ -156,7 +157,7 @@ class Parts:
                 raise DoNotRetry(f"part {job['name']} has a {field}, which parts cannot have")
         if is_job:
             job = self._stored_job_part(job)
-        job.update({key: self._job[key] for key in ("node_group", "trace_parent", "trace_state") if key in self._job})
+        job.update({key: self._job[key] for key in ("node_group", *TRACE_FIELDS) if key in self._job})
         job["parent"] = {key: self._task[key] for key in ("instance_id", "fencing_token")}
         job["parent"]["wait_number"] = 1
         if is_job:

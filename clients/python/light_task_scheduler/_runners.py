@@ -9,6 +9,7 @@ from contextvars import copy_context
 from itertools import chain
 from typing import Any
 
+from ._app.context import JobContext
 from ._awaiting import resolve
 from ._connections import drop_broken_django_connections
 from ._errors import (
@@ -20,6 +21,7 @@ from ._logs import logger
 from ._own_tasks import package_of
 from ._results import result_text, sendable_end
 from ._task import Task
+from ._tracing import end_span, flush_spans, job_scope, start_span
 from ._unawaited import watch_dropped_coroutines
 from ._values import Json, sendable
 
@@ -48,12 +50,13 @@ class Runners:
                 resolve(hook(), Link(self.loop))
             except Exception:
                 logger.exception("a stop hook has failed")
+        flush_spans()
 
     def perform(self, task: Task, emit: Emit) -> None:
         """Runs one attempt in a context of its own, and emits its end."""
         task._link.emit, task._link.loop, task._link.stop_wait = emit, self.loop, self._stop_wait
         try:
-            end = copy_context().run(self._end_of, task)
+            end = copy_context().run(self._traced_end_of, task)
         except BaseException:
             end = {"outcome": "EXCEPTION", "message": "the error cannot be printed"}
         try:
@@ -68,7 +71,14 @@ class Runners:
             end.setdefault("end_cause", task._link.end_cause)
         if task._link.last_part:
             end["last_part"] = task._link.last_part
-        emit("end", sendable_end(end))
+        end = sendable_end(end)
+        end_span(task, end)
+        emit("end", end)
+
+    def _traced_end_of(self, task: Task) -> Json:
+        start_span(task)
+        with job_scope(task):
+            return self._end_of(task)
 
     def _end_of(self, task: Task) -> Json:
         try:
@@ -81,9 +91,21 @@ class Runners:
             return task._link.ending
         except BaseException as raised:
             try:
+                self._report_error(task, raised)
                 return self._failure(task, deciding_error(raised))
             finally:
                 _drop_tracebacks(raised)
+
+    def _report_error(self, task: Task, raised: BaseException | None) -> None:
+        """Calls the error hooks, at most once for an attempt, and only if the exception is a failure."""
+        if raised is None or task._has_reported_error or not _is_failure(deciding_error(raised), task._link):
+            return
+        task._has_reported_error = True
+        for hook in chain.from_iterable(each._error_hooks for each in self.hooks):
+            try:
+                resolve(hook(JobContext(task), raised), Link(self.loop))
+            except Exception:
+                logger.exception("an error hook has failed")
 
     def _failure(self, task: Task, error: BaseException) -> Json:
         """Call it while the exception is being handled."""
@@ -124,8 +146,10 @@ class Runners:
         with contextlib.ExitStack() as hooks:
             hooks.callback(current_link.reset, current_link.set(task._link))
             for hook in chain.from_iterable(each._around_hooks for each in self.hooks):
-                hooks.enter_context(_Unsuppressed(hook(task)))
-            runner = self.by_type[task.job.get("type") or "default"]
+                hooks.enter_context(_Unsuppressed(hook(JobContext(task))))
+            # Reported here, an error has the scopes that the hooks have opened.
+            hooks.push(lambda kind, raised, stack: self._report_error(task, raised))
+            runner = self.by_type[task.type]
             task._link.runner_package = package_of(runner)
             try:
                 task._link.is_in_runner = True
@@ -138,6 +162,12 @@ class Runners:
             task._link.require_awaited()
             text = result_text(result)
         return text
+
+
+def _is_failure(error: BaseException, link: Link) -> bool:
+    if isinstance(error, (RetryLater, UnknownMembers)):
+        return False
+    return isinstance(error, DoNotRetry) or not link.saw_stop or link.stop_reason == "TIMEOUT"
 
 
 class _Unsuppressed:

@@ -1,13 +1,14 @@
-"""One attempt, as its runner sees it."""
+"""One attempt, as the worker's runners see it."""
 
 import base64
 import json
+import math
 import threading
 import time
 from collections.abc import Iterable, Iterator, Mapping
 from datetime import datetime, timezone
 from functools import partial
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any
 
 from ._app.codec import write_typed
 from ._awaiting import is_on_event_loop
@@ -15,48 +16,23 @@ from ._batches import run_batch
 from ._checkpoint_writer import CheckpointWriter
 from ._checkpoints import read_checkpoint, written_checkpoint
 from ._client import Client
+from ._data_range import Period, Shard
+from ._durable.items import StepOptions
+from ._durable.journal import Journal
+from ._durable.steps import Steps
 from ._durations import Duration, seconds_of
 from ._ended_parts import EndedParts
 from ._errors import DoNotRetry
 from ._feed_writer import FeedWriter
 from ._link import Link
-from ._one_part import Part, batch_name, only_result
 from ._parts import Parts
 from ._step_try import current_try
 from ._transactions import Transactions
 from ._values import Json, encode, sendable, truncated_kind
 
-if TYPE_CHECKING:
-    from ._durable.steps import Steps
-
 
 def _utc(milliseconds: int | str) -> datetime:
     return datetime.fromtimestamp(int(milliseconds) / 1000, timezone.utc)
-
-
-class Period(NamedTuple):
-    """The data period of a run, without `until` itself. `date` is its first day in the zone of the schedule."""
-
-    start: datetime
-    until: datetime
-    date: str
-
-
-class Shard(NamedTuple):
-    """One shard of a job. A job without shards is number 0 of 1."""
-
-    number: int
-    total: int
-    parameter: str
-
-    # The names of the contract. As methods of the tuple, they would silently equal no number.
-    @property
-    def index(self) -> int:  # type: ignore[override]
-        return self.number
-
-    @property
-    def count(self) -> int:  # type: ignore[override]
-        return self.total
 
 
 class _Inputs(dict[str, str]):
@@ -94,12 +70,14 @@ class _Inputs(dict[str, str]):
 
 
 class Task:
-    """One attempt of a job, as its runner gets it."""
+    """One attempt of a job. The application sees it through JobContext."""
 
     def __init__(self, client: Client, node: Json, task: Json) -> None:
         #: The job with the fields of the contract. Those with their default value are left out.
         self.job: Json = task["job"]
         self.instance_id: str = task["instance_id"]
+        self.task_id: str = self.job.get("task_id", "")
+        self.type: str = self.job.get("type") or "default"
         self.attempt: int = task["attempt"]
         #: Grows with every attempt of the same task. Store it with your writes, and refuse smaller ones.
         self.fencing_token = int(task["fencing_token"])
@@ -123,7 +101,7 @@ class Task:
         # Number of the newest save that has gone to the writer.
         self._written_save = 0
         self._link = Link()
-        self._transactions = Transactions(self._link, self.job.get("type") or "default")
+        self._transactions = Transactions(self._link, self.type)
         if limit := int(self.job.get("execution_timeout", 0)):
             self._link.limit_at = time.monotonic() + limit / 1000
         group = self.job.get("node_group") or node["node_group"]
@@ -135,6 +113,17 @@ class Task:
         self._client = client
         # Only a durable job has steps.
         self._steps: Steps | None = None
+        # The context of OpenTelemetry that has the span of this attempt.
+        self._trace_context: Any = None
+        self._has_reported_error = False
+
+    def open_steps(self, defaults: StepOptions) -> Journal:
+        """Gives the attempt its durable steps, and returns their journal, which the caller opens and closes."""
+        attempt = dict(instance_id=self.instance_id, attempt=self.attempt, fencing_token=str(self.fencing_token))
+        attempt.update(node_group=self.job["node_group"], node_id=self._node_id)
+        journal = Journal(self._client, self._link, attempt)
+        self._steps = Steps(journal, self._link, defaults)
+        return journal
 
     @property
     def period(self) -> Period | None:
@@ -142,13 +131,9 @@ class Task:
         bounds = self.job.get("data_period")
         return Period(_utc(bounds.get("from", 0)), _utc(bounds["until"]), bounds["date"]) if bounds else None
 
-    def text(self) -> str:
-        """Returns the payload as text."""
-        return self.payload.decode("utf-8-sig")
-
     def json(self) -> Any:
         """Returns the payload as a JSON value, or None if it is empty."""
-        return json.loads(self.text() or "null")
+        return json.loads(self.payload.decode("utf-8-sig") or "null")
 
     @property
     def checkpoint(self) -> Any:
@@ -226,15 +211,10 @@ class Task:
         done = min(float(fraction), 1) if fraction > 0 else 0
         self._link.send("progress", {"progress": done, "text": sendable(text[:1024])})
 
-    @property
-    def stopped(self) -> bool:
-        """Whether to stop: after a cancel, the time limit, a lost lease or at a shutdown.
-
-        Once this has been True for the runner, a return is a success only with `mark_done`.
-        """
-        if is_stopped := bool(self._link.stop_reason):
-            self._link.note_stop_seen()
-        return is_stopped
+    def rest_key(self, duration: Duration) -> None:
+        attempt = dict(instance_id=self.instance_id, node_group=self.job["node_group"])
+        delay = math.ceil(seconds_of(duration) * 1000)
+        self._client.call("JobService/RestKey", {**attempt, "fencing_token": str(self.fencing_token), "delay": delay})
 
     def mark_done(self) -> None:
         """Says that the work is complete: a return is then a success, also after a stop.
@@ -247,17 +227,13 @@ class Task:
         """Like time.sleep, but raises Stopped as soon as the attempt must stop."""
         self._link.sleep(seconds_of(seconds))
 
-    def run_part[Result](self, part: Part[Result]) -> Result:
-        """Runs one other job from `Job.part`, waits without a slot, and returns its result. Raises PartFailed."""
-        return only_result(part, self.run_parts(batch_name(part), [part]))
-
     def run_parts(self, name: str, parts: Iterable[Mapping[str, Any]], *, max_parallel: int = 0) -> EndedParts:
         """Runs parts, each from `Job.part` or with a `name` and the fields of a job, and waits for them without a slot.
 
         Reports every part that was ever given under this name. Failed ones fail the run, unless the code reads them.
         """
         if is_on_event_loop():
-            raise DoNotRetry("the wait would block the event loop; use await asyncio.to_thread(task.run_parts, ...)")
+            raise DoNotRetry("the wait would block the event loop; use await current_job().arun_parts(...)")
         return run_batch(self._parts, name, parts, max_parallel, self._parts.failures)
 
     def add_parts(self, parts: Iterable[Mapping[str, Any]]) -> int:

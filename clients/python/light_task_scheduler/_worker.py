@@ -24,7 +24,7 @@ from ._reactor import Lane, Reactor
 from ._runners import Runners
 from ._session import Session
 from ._signals import on_signals
-from ._slots import ThreadSlot
+from ._slots import OnMessage, Slot, ThreadSlot
 from ._task import Task
 from ._threads import off_loop
 from ._values import Json
@@ -34,13 +34,13 @@ _TICK = 0.05
 
 
 class Worker(Hooks):
-    """Runs the jobs of one group in lasting `processes` or `threads`, by default 8 threads, and extends their leases.
+    """Runs the jobs of an App in lasting `processes` or `threads`, by default 8 threads, and extends their leases.
 
     `lease` is the time after which the jobs of a dead worker run again, and `grace` the time that running jobs get at
     a shutdown. A runner that was asked to stop gets `stop_wait`. In a process (default 2), Stopped is then raised in
     it, 2 s before the kill. A thread is abandoned (default 60, or the job's time limit if that is longer).
     A process is replaced after `max_jobs_per_process` attempts.
-    With `shards`, all runners must honour `task.shard`.
+    With `shards`, all jobs must honour `current_job().shard`.
     With `loop_per_slot`, each thread has its own event loop, so an async runner that blocks delays no other.
     """
 
@@ -74,6 +74,10 @@ class Worker(Hooks):
         # Django's command may serve several groups. Each has its own slots.
         self._groups = [group]
         self._node_id = node_id
+        # The workers of the command's further apps. This one drives them, and they end with it.
+        self._peers: list[Worker] = []
+        # Tells apart the workers of one process in the same group.
+        self._id_suffix = ""
         self._grace = seconds_of(grace)
         self._size, self._forks = sizes[0], processes is not None
         self._loop_per_slot, self._max_jobs = loop_per_slot, max_jobs_per_process
@@ -87,26 +91,14 @@ class Worker(Hooks):
         self._stop_flag: bytearray | mmap.mmap = bytearray(1)
         self._tick_at = 0.0
 
-    def runner[Function: Callable[[Task], Any]](self, job_type: str = "default") -> Callable[[Function], Function]:
-        """Registers a function for a job type. It returns the result: None, text or a JSON value."""
-        if not isinstance(job_type, str) or job_type in self._runners.by_type:
-            raise ValueError('give each runner a job type of its own, as in @worker.runner("resize")')
-
-        def register(run: Function) -> Function:
-            self._runners.by_type[job_type] = run
-            return run
-
-        return register
-
     def run(self) -> None:
         """Works until stop(), or on the main thread until SIGTERM or SIGINT. Raises LtsError if polls are refused."""
         self._run(lambda: None)
 
     async def __aenter__(self) -> Worker:
         """Works in the background, with async runners and hooks on the caller's event loop. Handles no signals."""
-        if self._forks or self._loop_per_slot:
-            raise ValueError("a worker on the application's loop cannot have processes or loop_per_slot")
-        self._runners.loop, self._stop_flag[0] = asyncio.get_running_loop(), 0
+        self._use_running_loop()
+        self._stop_flag[0] = 0
         started: Future[None] = Future()
 
         def work() -> None:
@@ -132,23 +124,21 @@ class Worker(Hooks):
         await self._ended
 
     def _run(self, on_started: Callable[[], None]) -> None:
-        node_id = self._node_id or f"{socket.gethostname()[:100]}-{os.getpid()}"
-        nodes = [{"node_group": group, "node_id": node_id} for group in self._groups]
-        types = list(self._runners.by_type)
-        offer: Json = {**self._offer, "types": types, "type_rules": dict(self._runners.type_rules)}
-        if self._runners.durable_types:
-            offer["journal_chunks"] = True
+        workers = [self, *self._peers]
+        node_id = self._id()
         with contextlib.ExitStack() as opened:
-            reactor, new_pool = self._open(nodes[0], opened)
+            # The reactor starts threads, so all forks come first.
+            openers = [each._open(opened) for each in workers]
+            reactor = opened.enter_context(contextlib.closing(Reactor()))
             on_started()
-            self._after_start()
-            sessions = [Session(reactor, Exchange(self._client, node), new_pool(), offer) for node in nodes]
-            slots = f"{self._size} {'processes' if self._forks else 'threads'}"
+            for each in workers:
+                each._after_start()
+            sessions = [session for open_sessions in openers for session in open_sessions(reactor)]
             # SIGTERM comes twice if a service manager signals all processes, and a wrapper forwards it too.
             opened.enter_context(on_signals(self.stop, signal.SIGTERM))
             with on_signals(self.stop, signal.SIGINT):
-                for group in self._groups:
-                    logger.info("worker %s of group %s runs %s in %s", node_id, group, types, slots)
+                for each in workers:
+                    each._log_start()
                 while not (self._stop_flag[0] or any(each.refusal for each in sessions)):
                     self._turn(reactor, sessions)
             # From here on, SIGINT has its former effect.
@@ -181,22 +171,55 @@ class Worker(Hooks):
         """Takes no more jobs, and asks runners to stop after the grace time. Any thread or runner may call it."""
         self._stop_flag[0] = 1
 
-    def _open(self, node: Json, opened: contextlib.ExitStack) -> tuple[Reactor, Callable[[], Pool]]:
-        task_of = partial(Task, self._client, node)
+    def _runner[Function: Callable[[Task], Any]](self, job_type: str = "default") -> Callable[[Function], Function]:
+        """Registers a function that gets the attempt itself. It returns the result: None, text or a JSON value."""
+        def register(run: Function) -> Function:
+            self._runners.by_type[job_type] = run
+            return run
+
+        return register
+
+    def _use_running_loop(self) -> None:
+        if self._forks or self._loop_per_slot:
+            raise ValueError("a worker on the application's loop cannot have processes or loop_per_slot")
+        self._runners.loop = asyncio.get_running_loop()
+
+    def _id(self) -> str:
+        return self._node_id or f"{socket.gethostname()[:100]}-{os.getpid()}{self._id_suffix}"
+
+    def _log_start(self) -> None:
+        slots = f"{self._size} {'processes' if self._forks else 'threads'}"
+        for group in self._groups:
+            logger.info("worker %s of group %s runs %s in %s", self._id(), group, list(self._runners.by_type), slots)
+
+    def _open(self, opened: contextlib.ExitStack) -> Callable[[Reactor], list[Session]]:
+        """Forks, or calls the start hooks. Returns a function that opens the session of each group."""
+        nodes = [{"node_group": group, "node_id": self._id()} for group in self._groups]
+        offer: Json = {**self._offer, "types": list(self._runners.by_type)}
+        offer["type_rules"] = dict(self._runners.type_rules)
+        if self._runners.durable_types:
+            offer["journal_chunks"] = True
+        task_of = partial(Task, self._client, nodes[0])
         if self._forks:
             # Shared memory, so that stop() also works in a runner's process.
             former, self._stop_flag = self._stop_flag, mmap.mmap(-1, 1)
             if former[0]:
                 self.stop()
             forker = opened.enter_context(contextlib.closing(Forker(partial(serve_slot, self._runners, task_of))))
-            reactor = opened.enter_context(contextlib.closing(Reactor()))
-            new_process = partial(ProcessSlot, forker, Lane(reactor), reactor)
-            return reactor, partial(Pool, self._size, new_process, self._stop_wait, self._max_jobs)
-        self._runners.start()
-        opened.callback(self._runners.stop)
-        reactor = opened.enter_context(contextlib.closing(Reactor()))
-        new_slot = partial(ThreadSlot, self._runners, task_of, reactor, self._loop_per_slot)
-        return reactor, partial(Pool, self._size, new_slot, self._stop_wait)
+        else:
+            self._runners.start()
+            opened.callback(self._runners.stop)
+
+        def open_sessions(reactor: Reactor) -> list[Session]:
+            new_slot: Callable[[OnMessage], Slot]
+            if self._forks:
+                new_slot = partial(ProcessSlot, forker, Lane(reactor), reactor)
+            else:
+                new_slot = partial(ThreadSlot, self._runners, task_of, reactor, self._loop_per_slot)
+            new_pool = partial(Pool, self._size, new_slot, self._stop_wait, self._max_jobs)
+            return [Session(reactor, Exchange(self._client, node), new_pool(), offer) for node in nodes]
+
+        return open_sessions
 
     def _turn(self, reactor: Reactor, sessions: list[Session]) -> None:
         now = time.monotonic()

@@ -1,12 +1,11 @@
 """Submits `count` jobs, or runs them in `count` processes."""
 
 from effect import count, mode, queue, url, work
-from light_task_scheduler import Client, Worker
+from light_task_scheduler import App, Client
 
-client = Client(url)
+app = App(Client(url), queue)
+job = app.job("work")(work)
 if mode == "submit":
-    client.submit_many({"node_group": queue, "payload_json": number} for number in range(int(count)))
+    app.submit_many(job.job(number) for number in range(int(count)))
 else:
-    worker = Worker(client, queue, processes=int(count))
-    worker.runner()(lambda task: work(task.json()))
-    worker.run()
+    app.worker(processes=int(count)).run()

@@ -141,7 +141,7 @@ describe('the JSON API of a gateway with tokens and client certificates', () => 
 import os, sys, time
 from light_task_scheduler import Client, Worker
 worker = Worker(Client(sys.argv[1], access=sys.argv[2]), "py", processes=1, lease=5)
-@worker.runner("default")
+@worker._runner("default")
 def run(task):
     print("effect begun", flush=True)
     while not os.path.exists(sys.argv[3]):

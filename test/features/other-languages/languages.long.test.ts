@@ -34,7 +34,7 @@ describe('the Python library', () => {
     const code = `
 from light_task_scheduler import App, Client
 client = Client(['http://${lonely.json}', '${suite.consoleUrl}'])
-result = client.submit(node_group='stored')
+result = client._submit(node_group='stored')
 input(result['outcome'])
 App(client, 'stored').run(result['instance_id']).result(3)`;
     const program = python('-c', code);
@@ -101,7 +101,7 @@ App(client, 'stored').run(result['instance_id']).result(3)`;
     pythonWorker({ client: { url, access: join(access, 'py') }, group: 'py' });
     const program = `import sys; from light_task_scheduler import *
 app = App(Client(sys.argv[1], access=sys.argv[2]), 'py')
-print(app.run(app.client.submit(task_id='t', node_group='py', type='async')['instance_id']).result())`;
+print(app.run(app.client._submit(task_id='t', node_group='py', type='async')['instance_id']).result())`;
     expect(await python('-c', program, url, join(access, 'shop')).result()).toBe('awaited\n');
     for (const [client, group, reason] of [
       [{ access: join(access, 'py') }, 'other', 'NOT_PERMITTED'],

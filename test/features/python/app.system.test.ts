@@ -45,6 +45,16 @@ describe('typed jobs in Python', () => {
     expect(await start('', ['-c', code]).result()).toBe('sent order 7 to 2 people\n');
     worker.child.kill('SIGTERM');
     expect(await worker.result()).not.toContain('WARNING');
+
+    const expires = `mail.using(limit_key='acme', at=datetime.now(UTC) - timedelta(hours=1), start_within='1s')`;
+    const failure = `
+import contextlib
+from datetime import UTC, datetime, timedelta
+from jobs import mail
+with contextlib.suppress(Exception): ${expires}.submit(9, []).result()
+`;
+    command('', 'jobs:app');
+    expect(await start('', ['-c', failure + exampleOf('repair.py', '')]).result()).toMatch(/^9 .+\n1 0\n$/);
   });
 
   it('run the test, the workflow and the parts of the guide on a test server', async () => {
@@ -246,7 +256,7 @@ threading.Thread(target=worker.run, daemon=True).start()
 print(naps.submit().result('2m'), asyncio.run(naps.submit().aresult(dt.timedelta(minutes=2))))
 print(*(Sleep(each).delay_ms for each in ('1s', '1.5m', '2h', '1d', '20ms', 2, dt.timedelta(seconds=3))))
 print(fails(lambda: Sleep('soon')))
-print(fails(lambda: app.run(app.client.submit(node_group='nobody', timeout='1m')['instance_id']).result('10ms')))`;
+print(fails(lambda: app.run(app.client._submit(node_group='nobody')['instance_id']).result('10ms')))`;
     expect(await lines('durations', code)).toEqual([
       '3 3',
       '1000 90000 7200000 86400000 20 2000 3000',
@@ -307,12 +317,35 @@ print(fails(current_job))`;
     );
   });
 
+  it('tell their hooks which attempts have failed, and which only sleep', async () => {
+    const code = `
+seen = []
+@app.around
+def watch(job):
+    try: yield
+    except Sleep: seen.append('sleep'); raise
+app.on_error(lambda job, error: seen.append(f'{job.type}:{job.attempt}:{type(error).__name__}'))
+app.on_error(lambda job, error: 1 / 0)
+@app.job('moody', retries=2, retry_delay='1ms')
+def moody() -> None: raise [Sleep('1ms'), RetryLater('1ms'), KeyError(7), DoNotRetry('no')][current_job().attempt - 1]
+naps = app.job('naps', durable=True)(lambda: current_job().sleep('nap', '1ms'))
+slow = app.job('slow', timeout='50ms')(lambda: current_job().sleep('1h'))
+logging.disable()
+threading.Thread(target=app.worker().run, daemon=True).start()
+naps.submit().result(); fails(cancels.submit(False).result); fails(slow.submit().result)
+print(fails(moody.submit().result)); print(*seen)`;
+    expect(await lines('hooks', code)).toEqual([
+      expect.stringMatching(/FAILED: no$/),
+      'slow:1:Stopped sleep moody:3:KeyError moody:4:DoNotRetry',
+    ]);
+  });
+
   it('take their options, and pass their trace on', async () => {
     const trace = `00-${'7'.repeat(32)}-${'8'.repeat(16)}-01`;
     const code = `
 shards = []
 shard = app.job('shard', shards=3)(lambda: shards.append(current_job().shard.index))
-parent = app.job('parent', fields=dict(trace_parent='${trace}'))(lambda: later.submit().instance_id)
+parent = app.job('parent', fields=dict(trace_parent='${trace}', baggage='tenant=acme'))(lambda: later.submit().instance_id)
 later = pid.using(task_id='t', delay='1h', priority=3, retries=2, timeout='1m', limit_key='k')
 later = later.using(fields=dict(retry_policy=dict(law='EXPONENTIAL'))).using(retry_delay='5s')
 threading.Thread(target=app.worker(shards=True).run, daemon=True).start()
@@ -328,6 +361,7 @@ print(sorted(shards))`;
       execution_timeout: 60_000,
       limit_key: 'k',
       trace_parent: trace,
+      baggage: 'tenant=acme',
     });
   });
 
@@ -337,7 +371,7 @@ def apply(revision, group, namespace=''):
     app = App(Client(os.environ['URL'], namespace=namespace), group)
     app.job(group)(lambda days: None).using(cron='0 3 * * *').schedule(7)
     applied = app.apply('shop', revision)
-    print(applied['superseded'], *(each['node_group'] + each['outcome'][18:] for each in applied['changes']))
+    print(applied.superseded, *(f'{each.group}_{each.outcome}' for each in applied.changes))
 apply(2, 'a'); apply(1, 'b'); apply(9, 'b', 'test'); apply(2, 'a'); apply(3, 'b')`;
     expect(await lines('', code)).toEqual([
       'False a_CREATED',
@@ -373,20 +407,20 @@ def around(task): print('around', current_job().attempt); yield`,
 
   it('acknowledge a result only after its handler has returned, and hold up none behind a failed one', async () => {
     command('results', 'shop:app');
-    const shortLease = `sys.modules['light_task_scheduler._app.feedback']._RESULT_LEASE_MS = 500`;
+    const shortLease = `importlib.import_module('light_task_scheduler._app.feedback')._RESULT_LEASE_MS = 500`;
     const dies = `
-import sys; ${shortLease}
+import importlib, sys; ${shortLease}
 for run in [double.using(result_to='py').submit(n) for n in range(40)]: run.result()
 app.receive('py', lambda result: os._exit(0))`;
     await script('results', dies).result();
     const code = `
-import sys; ${shortLease}
+import importlib, sys; ${shortLease}
 logging.disable()
 seen, done, stop = set(), [], threading.Event()
 def handle(result):
-    seen.add(result['message'])
+    seen.add(result.message)
     assert len(seen) == 40
-    done.append(int(result['message']))
+    done.append(int(result.message))
     if len(done) == 40: stop.set()
 app.receive('py', handle, stop)
 print(sorted(done) == list(range(0, 80, 2)), app.client.call('AdminService/ListFeedback', dict(submit_node_group='py')))`;
@@ -400,7 +434,7 @@ for run in [double.using(result_to='both').submit(n) for n in range(20)]: run.re
 done, stop, meeting = [], threading.Event(), threading.Barrier(2)
 def handle(result):
     meeting.wait()
-    done.append(int(result['message']))
+    done.append(int(result.message))
     if len(done) >= 20: stop.set()
 other = threading.Thread(target=app.receive, args=('both', handle, stop))
 other.start()
@@ -417,7 +451,7 @@ describe('async code in Python', () => {
 async def main():
     silent = socket.create_server(('127.0.0.1', 0))
     app.client = Client(f'http://127.0.0.1:{silent.getsockname()[1]}', timeout=3600)
-    calls = [asyncio.create_task(each) for _ in range(20) for each in (pid.asubmit(), app.client.asubmit(node_group='a'))]
+    calls = [asyncio.create_task(each) for _ in range(20) for each in (pid.asubmit(), app.client.acall('AdminService/ListQueues', {}))]
     held = await asyncio.to_thread(lambda: [silent.accept() for _ in calls])
     print(len(held), any(each.done() for each in calls))
 asyncio.run(main())`;
@@ -453,7 +487,7 @@ asyncio.run(main())`;
       'True True None',
       expect.stringMatching(/READY .* not ended within 0.1 s/),
       '7 True True',
-      expect.stringMatching(/^{} .*CANCEL_OUTCOME_CANCELLED/),
+      expect.stringMatching(/^{} .*CANCELLED$/),
     ]);
   });
 
@@ -469,14 +503,13 @@ async def main():
     async with app.worker():
         receiver = asyncio.create_task(app.areceive('unit', print))
         await twice.asubmit(await twice(2))
-        await client.asubmit(node_group='unit', type='direct')
-        client.submit_many([dict(node_group='unit', type='many')])
+        await app.asubmit_many([pid.job()])
         receiver.cancel()
         await asyncio.wait([receiver])
 with app.testing() as submitted: asyncio.run(main())
 print(*(job['type'] for job in submitted), submitted[0]['payload'], inspect.iscoroutinefunction(twice.__call__))
 print(client.call('AdminService/ListInstances', dict(node_group='unit')), client.call('ScheduleService/ListSchedules', dict(node_group='unit')))`;
-    expect(await lines('unit', code)).toEqual(["async direct many {'n': 4} True", '{} {}']);
+    expect(await lines('unit', code)).toEqual(["async pid {'n': 4} True", '{} {}']);
   });
 
   it('learns of a refused worker', async () => {
@@ -491,6 +524,42 @@ asyncio.run(main())`,
     program.child.stdin?.write('\n');
     await expect(program.result()).rejects.toThrow('LtsError: INVALID_ARGUMENT');
   });
+});
+
+it('a Python program that only submits loads no module of the worker', async () => {
+  const code = `
+import sys
+from light_task_scheduler import JobContext, Period, StepOptions
+import shop
+shop.double.submit(7).status()
+print(*(name.removeprefix('light_task_scheduler.') for name in sys.modules if name.startswith('light_task_scheduler.')))
+shop.app.worker()
+print('light_task_scheduler._worker' in sys.modules)`;
+  const [names = '', hasWorker] = (await start('submits', ['-c', code]).result()).split('\n');
+  const ofWorker = /^_(worker|task|runners|session|pool|slots|processes|forker|link|parts|awaiting|durable\.(?!items))/;
+  expect(names.split(' ')).toContain('_client');
+  expect(names.split(' ').filter((name) => ofWorker.test(name))).toEqual([]);
+  expect(hasWorker).toBe('True');
+});
+
+it.each(['threads', 'processes'])('one Python worker command serves several apps in %s', async (kind) => {
+  const module = `${head}
+apps = [App(Client(os.environ['URL']), f'{app.group}-{name}') for name in 'ab']
+first, second = apps
+names = [each.job('name')(lambda each=each.group: each) for each in apps]
+for each, job in zip(apps, names):
+    job.using(cron='0 3 1 1 *').schedule()
+    each.on_stop(lambda each=each: os.write(1, f'stops {each.group}\\n'.encode()))`;
+  writeFileSync(join(suite.folder, 'several.py'), module);
+  const worker = command(kind, `several:first several:second --${kind} 1 --owner ${kind} --revision 1`);
+  const groups = [`${kind}-a`, `${kind}-b`];
+  expect(await lines(kind, 'from several import names\nfor job in names: print(job.submit().result())')).toEqual(
+    groups,
+  );
+  for (const node_group of groups)
+    expect((await suite.client.schedules.list({ node_group })).schedules).toHaveLength(1);
+  worker.child.kill('SIGTERM');
+  expect((await worker.result()).match(/(?<=^stops ).*/gm)?.toSorted()).toEqual(groups);
 });
 
 it('a Python worker replaces each process after its number of jobs, with its hooks', async () => {

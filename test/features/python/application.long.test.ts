@@ -1,7 +1,11 @@
 // The wheel beside the current releases of its neighbours, in an environment outside the checkout.
 import { execFile } from 'node:child_process';
+import { once } from 'node:events';
 import { appendFileSync, cpSync, mkdirSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { packageRoot } from '../../../shared/package-root.ts';
@@ -31,7 +35,9 @@ beforeAll(async () => {
     'opentelemetry-sdk',
     'psycopg[binary,pool]',
     'pymysql',
+    'pytest-asyncio',
     'pytest-django',
+    'sentry-sdk',
     'sqlalchemy[asyncio]',
     'uvicorn',
   ];
@@ -65,13 +71,11 @@ it('an application passes its tests of the typed API with the fixture of pytest'
   expect(await start(['-B', '-m', 'pytest', '-p', 'no:cacheprovider', tests], env).result()).toMatch(/= \d+ passed in/);
 }, 900_000);
 
-it('typed jobs take the types of Pydantic, and continue the traces of OpenTelemetry', async () => {
+it('typed jobs take the types of Pydantic', async () => {
   const code = `
 import asyncio, datetime as dt, decimal, typing, pydantic as p
-from opentelemetry import trace
-from opentelemetry.sdk.trace import TracerProvider
 from light_task_scheduler import App, Client
-app, tracer = App(Client('${suite.consoleUrl}'), 'neighbours'), TracerProvider().get_tracer('shop')
+app = App(Client('${suite.consoleUrl}'), 'neighbours')
 class Page(p.BaseModel, strict=True):
     url: p.HttpUrl
     max_age: dt.timedelta = p.Field(alias='maxAge')
@@ -79,18 +83,12 @@ class Page(p.BaseModel, strict=True):
 @app.job('pages')
 def pages(given: list[Page], home: p.HttpUrl | None = None, depth: p.PositiveInt = 1, key: p.SecretStr | None = None) -> list[Page]:
     return given
-@app.job('traced')
-async def traced() -> int | None:
-    parent = trace.get_current_span().parent
-    return parent and parent.span_id
 async def main():
-    worker = app.worker()
-    worker.around(lambda task: tracer.start_as_current_span('job'))
-    async with worker:
+    async with app.worker():
         page = Page(url='http://localhost/a', maxAge=dt.timedelta(minutes=5), price=decimal.Decimal('0.10'))
         assert pages.submit([page], page.url, 2).result() == [page]
         foreign = '{"given":[{"url":"http://localhost/","maxAge":"PT5M","price":12345678901234567890.10}]}'
-        run = app.run(app.client.submit(node_group='neighbours', type='pages', payload=foreign)['instance_id'])
+        run = app.run(app.client._submit(node_group='neighbours', type='pages', payload=foreign)['instance_id'])
         run.result()
         print(run.status().message)
         try: pages.submit([], depth=0)
@@ -98,14 +96,50 @@ async def main():
         try: pages.submit([], key=p.SecretStr('a'))
         except TypeError as error: print(error)
         pages.submit([], key=None)
-        with tracer.start_as_current_span('request') as span:
-            run = await traced.asubmit()
-        assert await run.aresult() == span.get_span_context().span_id
-        assert await (await traced.asubmit()).aresult() is None
 asyncio.run(main())`;
   expect(await start(['-c', code]).result()).toMatch(
     /^[^\n]*"maxAge":"PT5M","price":"12345678901234567890.10"}]\ndepth: [^]*greater than 0[^]*as asterisks/,
   );
+});
+
+it.each(['threads', 'processes'])('a job in %s has a span, and the trace and baggage of its request', async (kind) => {
+  const file = join(packageRoot, 'test/features/python/programs/spans.py');
+  expect(await start(['-B', file, suite.consoleUrl, kind, join(folder, `${kind}.spans`)]).result()).toContain(
+    'checked',
+  );
+});
+
+it('the line of the reference sends a failed job to Sentry, with its exception', async () => {
+  const events: unknown[] = [];
+  const sentry = createServer((request, response) => {
+    void buffer(request).then((envelope) => {
+      const items = envelope.toString().trimEnd().split('\n');
+      events.push(...items.map((item) => JSON.parse(item)).filter((item) => 'exception' in item));
+      response.end('{}');
+    });
+  });
+  await once(sentry.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void sentry.close());
+  const code = `
+import asyncio, sentry_sdk
+from light_task_scheduler import App, Client, JobFailed, Sleep, current_job
+dsn = 'http://key@127.0.0.1:${(sentry.address() as AddressInfo).port}/1'
+sentry_sdk.init(dsn, _experiments={'transport_compression_level': 0})
+app = App(Client('${suite.consoleUrl}'), 'sentry')
+${exampleOf('sentry.py', '')}
+@app.job('bill')
+async def bill(order: int) -> None:
+    raise Sleep('1ms') if current_job().attempt == 1 else KeyError(order)
+async def main():
+    async with app.worker():
+        try: await (await bill.asubmit(7)).aresult()
+        except JobFailed: sentry_sdk.flush(60)
+asyncio.run(main())`;
+  await start(['-c', code]).result();
+  const frames = expect.arrayContaining([expect.objectContaining({ function: 'bill' })]);
+  expect(events).toMatchObject([
+    { tags: { job: 'bill' }, exception: { values: [{ type: 'KeyError', value: '7', stacktrace: { frames } }] } },
+  ]);
 });
 
 it('a model keeps its given fields, and a submit raises if the job would get other values', async () => {
@@ -210,7 +244,7 @@ def ended(result):
     while not result.is_finished: time.sleep(0.1); result.refresh()
     return result
 client = bill.get_backend().client
-unknown = client.submit(node_group='default', type='os.getpid')['instance_id']
+unknown = client._submit(node_group='default', type='os.getpid')['instance_id']
 waiting = [bill.using(queue_name='mails', priority=10).enqueue(98), bill.using(run_after=dt.datetime.now(dt.UTC) + dt.timedelta(1)).enqueue(99)]
 bills = [ended(each) for each in [bill.enqueue(n) for n in range(7)]]
 assert [(each.return_value, each.attempts) for each in bills] == [(n, 1) for n in range(7)], bills

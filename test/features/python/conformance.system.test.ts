@@ -30,6 +30,7 @@ const abilities: Ability[] = [
   'waits',
   'feeds',
   'durable',
+  'operates',
 ];
 
 for (const kind of sized(['processes'], ['processes', 'threads']))
@@ -61,5 +62,6 @@ describeConformance({
     'durable',
     'step-timeouts',
     'feeds',
+    'operates',
   ],
 });

@@ -17,7 +17,7 @@ from light_task_scheduler import App, Client
 from shop.models import Invoice
 client, first, retries = Client(sys.argv[1]), int(sys.argv[2]), int(sys.argv[3])
 job = dict(node_group='shop', type='bill', max_retry_times=retries, retry_policy={'delay': '1ms'})
-for each in client.submit_many(dict(job, task_id=f'o{n}', payload_json=n) for n in range(first, first + 300)):
+for each in client._submit_many(dict(job, task_id=f'o{n}', payload_json={'order': n}) for n in range(first, first + 300)):
     App(client, 'shop').run(each['instance_id']).result()
 new = Invoice.objects.filter(order__gte=first)
 print(new.count(), new.values('backend').distinct().count())`;
@@ -53,8 +53,8 @@ django.setup()
 from shop.models import backend_pid
 early = backend_pid()
 worker = Worker(Client('${suite.consoleUrl}'), 'bare', processes=1)
-worker.runner('plain')(lambda task: backend_pid() != early)
-worker.runner('async')(sync_to_async(lambda task: backend_pid() != early))
+worker._runner('plain')(lambda task: backend_pid() != early)
+worker._runner('async')(sync_to_async(lambda task: backend_pid() != early))
 worker.run()`;
   const PYTHONPATH = `${pythonFolder}:${join(packageRoot, 'test/features/python/django')}`;
   const env = { PYTHONPATH, DJANGO_SETTINGS_MODULE: 'shop.settings', DATABASE_URL: postgres.url };

@@ -27,7 +27,7 @@ def say(text): os.write(1, f'<{text}>\\n'.encode())`;
 
 /** Starts a worker whose runner is the function `run` of this code. */
 function start(group: string, options: string, code: string): Program {
-  return program(`worker = Worker(client, '${group}', ${options})\n${code}\nworker.runner()(run)\nworker.run()`);
+  return program(`worker = Worker(client, '${group}', ${options})\n${code}\nworker._runner()(run)\nworker.run()`);
 }
 
 async function droppingProxy(): Promise<[FaultyProxy, string]> {
@@ -74,8 +74,8 @@ it.each(['python/light_task_scheduler/_jobs.py', 'java/core/src/main/java/lts/Re
 it('a failed submit names the id with which to send it again', async () => {
   const [, url] = await droppingProxy();
   const output = await program(`
-try: Client('${url}').submit(node_group='resend', timeout=1)
-except LtsError as error: say(error.instance_id); client.submit(node_group='resend', instance_id=error.instance_id)`).result();
+try: Client('${url}', timeout=1)._submit(node_group='resend')
+except LtsError as error: say(error.instance_id); client._submit(node_group='resend', instance_id=error.instance_id)`).result();
   const { instances } = await suite.client.list({ node_group: 'resend' });
   expect(instances.map((run) => `<${run.instance_id}>`)).toEqual(output.match(/^<.*>$/gm));
 });
@@ -83,8 +83,8 @@ except LtsError as error: say(error.instance_id); client.submit(node_group='rese
 it('a job can be cancelled while it is in the FailStore', async () => {
   const { json } = await lonelyGateway(join(suite.folder, 'lonely'));
   const code = `from light_task_scheduler import App
-print(App(client, 'kept').run(client.submit(node_group='kept')['instance_id']).cancel())`;
-  expect(await program(`client = Client('http://${json}')\n${code}`).result()).toMatch(/CANCEL_OUTCOME_/);
+print(App(client, 'kept').run(client._submit(node_group='kept')['instance_id']).cancel())`;
+  expect(await program(`client = Client('http://${json}')\n${code}`).result()).toMatch(/^(CANCELLED|STORED_LOCALLY)$/m);
 });
 
 it.each([
@@ -180,7 +180,7 @@ async def run(task): task.beat = asyncio.create_task(beat()); asyncio.create_tas
 it('a run ends although a task that it has left always has a blocking call', async () => {
   const code = `
 async def poll(task):
-    while not task.stopped: await asyncio.to_thread(time.sleep, 0.3)
+    while True: await asyncio.to_thread(time.sleep, 0.3)
 async def run(task): task.polls = [asyncio.create_task(poll(task))]; await asyncio.sleep(0.15); task.polls += [asyncio.create_task(poll(task))]; await asyncio.sleep(0)`;
   start('polling', 'threads=1', code);
   expect(stateOf(await suite.run('t', { node_group: 'polling' }))).toBe('SUCCEEDED');
@@ -271,15 +271,16 @@ it('a request id and a provisional id both name the first run', async () => {
   const resend = program(`from light_task_scheduler import App, JobFailed
 client = Client(['http://${lonely.json}', '${suite.consoleUrl}'], timeout=120)
 name = dict(node_group='resent', request_id='order 1')
-provisional = client.submit(**name)
+provisional = client._submit(**name)
 input(provisional['outcome'])
-print(client.submit(**name)['instance_id'])
-print(client.get_by_request_id(**name)['instance_id'])
-print(*client.cancel_by_request_id(**name)['instance_ids'])
+print(client._submit(**name)['instance_id'])
+found = App(client, 'resent').job('default')(lambda: None).find(request_id='order 1')
+print(found.instance_id)
+assert App(client, 'resent').run(provisional['instance_id']).cancel() == 'CANCELLED'
 try: App(client, 'resent').run(provisional['instance_id']).result()
-except JobFailed as error: print(error.instance['instance_id'])`);
+except JobFailed as error: print(error.instance_id)`);
   await resend.says('STORED_LOCALLY');
   await lonely.kill();
   resend.child.stdin?.write('\n');
-  expect(await resend.result()).toContain(`${first.instance_id}\n`.repeat(4));
+  expect(await resend.result()).toContain(`${first.instance_id}\n`.repeat(3));
 });

@@ -47,7 +47,7 @@ sys.path.append('${packages()}')
 import cache
 from light_task_scheduler import *
 worker = Worker(Client('${suite.consoleUrl}'), '${group}', ${options})
-worker.runner()(lambda task: eval(task.text()))
+worker._runner()(lambda task: eval(task.payload.decode()))
 ${code}
 worker.run()`,
   );
@@ -81,7 +81,7 @@ it.each([
   ['wrapped', `${shop}\norder = lambda task, inner=order: cache.detached(inner(task))`],
   ['limited', `${shop}\norder = lambda task, inner=order: asyncio.wait_for(inner(task), 600)`],
 ])('a failed run cancels its own tasks if its runner is %s', async (group, code) => {
-  start(group, 'threads=1', `${code}\nworker.runner('order')(order)`);
+  start(group, 'threads=1', `${code}\nworker._runner('order')(order)`);
   expect(await run(group, '', 'order')).toMatch(/^FAILED: KeyError/);
   expect(await run(group, 'events')).toBe('SUCCEEDED: ["cancelled"]');
 });

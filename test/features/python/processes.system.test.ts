@@ -22,11 +22,11 @@ it('a Python runner cleans up at its time limit, and is killed if it still goes 
   const worker = start(
     'soft',
     `
-@worker.runner('locks')
+@worker._runner('locks')
 def locks(task):
     try: time.sleep(600)
     finally: print('unlocked')
-@worker.runner('deaf')
+@worker._runner('deaf')
 def deaf(task):
     try: time.sleep(600)
     finally: time.sleep(600)
@@ -50,7 +50,7 @@ print('ended')`;
 });
 
 it('a Python worker warns of the connections and threads that its processes lack, but not of its own', async () => {
-  const forks = `client.submit(node_group='forks'); worker.stop(); worker.run()`;
+  const forks = `client._submit(node_group='forks'); worker.stop(); worker.run()`;
   expect(await start('forks', forks).result()).toBe('');
   const early = `
 server = socket.create_server(('127.0.0.1', 0))
@@ -66,7 +66,7 @@ it('the Python client refuses any number as a duration', async () => {
   const submit = (limit: string): Promise<string> =>
     start(
       'empty',
-      `try: client.submit(node_group='empty', execution_timeout=${limit})\nexcept ValueError as error: print(error)`,
+      `try: client._submit(node_group='empty', execution_timeout=${limit})\nexcept ValueError as error: print(error)`,
     ).result();
   expect(await submit(`'1h'`)).toBe('');
   expect(await submit('360_000')).toContain('execution_timeout is 360000, which has no unit');

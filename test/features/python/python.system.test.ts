@@ -1,6 +1,7 @@
 // System parts: python.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { crc32 } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { packageRoot } from '../../../shared/package-root.ts';
 import { version } from '../../../shared/version.ts';
@@ -30,6 +31,7 @@ describe('the Python library', () => {
     const programs = [
       'test/harness/libraries/runners.py',
       'test/harness/libraries/conformance/program.py',
+      'test/harness/libraries/conformance/program_operations.py',
       'test/harness/libraries/conformance/program_steps.py',
       'test/features/python/programs/shop.py',
       'deploy/release/server_module.py',
@@ -55,10 +57,15 @@ describe('the Python library', () => {
     expect(readFileSync(join(pythonFolder, 'pyproject.toml'), 'utf8')).toContain(`version = "${version}"`);
   });
 
-  it('runs the examples of the guide', async () => {
+  it('gives a job with raw_payload the bytes that any submitter has sent', async () => {
     const worker = python('-c', exampleOf('worker.py', suite.consoleUrl));
-    expect(await python('-c', exampleOf('submit.py', suite.consoleUrl)).result()).toBe("{'resized': 2}\n");
-    expect(await suite.lts('job', 'logs', '--task-id', 'album-7', '--group', 'py')).toContain('resizing b.png');
+    const ended = await suite.run('image', { node_group: 'py', type: 'checksum', payload: Buffer.of(0xff, 0) });
+    expect(ended.message).toBe(String(crc32(Buffer.of(0xff, 0))));
+    const code = `
+from light_task_scheduler import App, Client
+checksum = App(Client('${suite.consoleUrl}'), 'py').job('checksum', raw_payload=True)(lambda body: None)
+print(checksum.submit(bytes([255, 0])).result(), [each.arguments['body'].hex() for each in checksum.list()])`;
+    expect(await python('-c', code).result()).toBe(`${ended.message} ['ff00', 'ff00']\n`);
     worker.child.kill('SIGTERM');
     expect(await worker.result()).toBe('');
   });
@@ -70,8 +77,8 @@ describe('the Python library', () => {
 import os
 from light_task_scheduler import Client, Worker
 worker = Worker(Client('${suite.consoleUrl}'), 'payroll', processes=2, shards=True)
-worker.runner('check')(lambda task: os.write(1, b'did check\\n'))
-worker.runner('pay')(lambda task: os.write(1, b'did pay\\n'))
+worker._runner('check')(lambda task: os.write(1, b'did check\\n'))
+worker._runner('pay')(lambda task: os.write(1, b'did pay\\n'))
 worker.run()`,
     );
     const effects = (): string[] => worker.output.match(/(?<=^did )\w+/gm) ?? [];
@@ -147,18 +154,18 @@ def fails(call):
     try: call()
     except (LtsError, JobFailed, TimeoutError) as error: print(getattr(error, 'reason', type(error).__name__))
 job = dict(task_id='t', node_group='calls', type='refuses')
-id = client.submit(**job, payload=b'\\xff', trigger_time=datetime.now(timezone.utc) + timedelta(hours=1))['instance_id']
+id = client._submit(**job, payload=b'\\xff', trigger_time=datetime.now(timezone.utc) + timedelta(hours=1))['instance_id']
 print(uuid.UUID(id).version, client.call('AdminService/GetInstance', dict(instance_id=id))['instance']['job']['payload'])
 run = App(client, 'calls').run
 fails(lambda: run(id).result(timeout=0))
-print(client.submit(**job)['outcome'])
+print(client._submit(**job)['outcome'])
 run(id).cancel()
 fails(run(id).result)
-fails(run(client.submit(**job)['instance_id']).result)
-fails(lambda: client.submit(**job, prority=1))
+fails(run(client._submit(**job)['instance_id']).result)
+fails(lambda: client._submit(**job, prority=1))
 fails(run(str(uuid.uuid7())).result)
 worker = Worker(client, 'calls', lease=1)
-worker.runner()(print)
+worker._runner()(print)
 fails(worker.run)`;
     expect((await python('-c', program, suite.consoleUrl).result()).trim().split('\n')).toEqual([
       '7 /w==',
@@ -189,11 +196,11 @@ def fails(call):
     const output = await printed(`
 steps = [dict(name='a', job=dict(payload=b'\\xff', execution_timeout=timedelta(minutes=1))),
          dict(name='b', after=['a'], job=dict(payload_json=[uuid.UUID(int=1)]))]
-client.submit(task_id='flow', node_group='forms', delay=timedelta(hours=1), workflow=dict(steps=steps))
-client.submit(node_group='forms', trigger_time='2099-01-01T00:00:00Z', payload_text='a')
-print(fails(lambda: client.submit(node_group='forms', cron_expression='0 3 * * *')))
+client._submit(task_id='flow', node_group='forms', delay=timedelta(hours=1), workflow=dict(steps=steps))
+client._submit(node_group='forms', trigger_time='2099-01-01T00:00:00Z', payload_text='a')
+print(fails(lambda: client._submit(node_group='forms', cron_expression='0 3 * * *')))
 for unclear in (dict(trigger_time=datetime(2099, 1, 1)), dict(execution_timeout=30)):
-    try: client.submit(node_group='forms', **unclear)
+    try: client._submit(node_group='forms', **unclear)
     except ValueError as error: print(error)`);
     for (const text of [
       'need a task_id',
@@ -210,16 +217,16 @@ for unclear in (dict(trigger_time=datetime(2099, 1, 1)), dict(execution_timeout=
   });
 
   it('takes None for no delay', async () => {
-    await printed(`client.submit(node_group='hurried', delay=None)`);
+    await printed(`client._submit(node_group='hurried', delay=None)`);
     expect(await suite.client.counts('hurried')).toMatchObject({ ready: 1 });
   });
 
   it('submits batches, and raises if one job is refused', async () => {
     const output = await printed(`
-print(len(client.submit_many(dict(node_group='batch') for _ in range(1001))))
-error = fails(lambda: client.submit_many([dict(node_group='batch'), dict(node_group='no group')]))
-print(error.reason, *[each['outcome'] for each in error.results])`);
-    expect(output).toBe('1001\nINVALID_ARGUMENT SUBMIT_OUTCOME_ACCEPTED SUBMIT_OUTCOME_REJECTED\n');
+print(len(client._submit_many(dict(node_group='batch') for _ in range(1001))))
+error = fails(lambda: client._submit_many([dict(node_group='batch'), dict(node_group='no group')]))
+print(error.reason, *[(each.is_stored, each.reason) for each in error.results])`);
+    expect(output).toBe("1001\nINVALID_ARGUMENT (True, '') (False, 'INVALID_ARGUMENT')\n");
     expect(await suite.client.counts('batch')).toMatchObject({ ready: 1_002 });
   });
 
@@ -227,12 +234,12 @@ print(error.reason, *[each['outcome'] for each in error.results])`);
     const output = await printed(`
 silent = socket.create_server(('127.0.0.1', 0))
 urls = [f'http://127.0.0.1:{silent.getsockname()[1]}', 'http://${suite.address}']
-while fails(lambda: Client(urls, timeout=1).submit(node_group='a')).reason == 'UNREACHABLE': pass`);
+while fails(lambda: Client(urls, timeout=1)._submit(node_group='a')).reason == 'UNREACHABLE': pass`);
     expect(output).toBe('');
   });
 
   it('warns if a schedule is ignored', async () => {
-    const code = `for hour in 3, 4: client.submit(task_id='s', node_group='edits', cron_expression=f'0 {hour} 1 1 *')`;
+    const code = `for hour in 3, 4: client._submit(task_id='s', node_group='edits', cron_expression=f'0 {hour} 1 1 *')`;
     expect(await printed(code)).toContain('replace_on_exist');
   });
 
@@ -242,12 +249,12 @@ while fails(lambda: Client(urls, timeout=1).submit(node_group='a')).reason == 'U
 own = Client(sys.argv[1], namespace='test')
 run = App(own, 'shop').run
 job_of = lambda reply: own.call('AdminService/GetInstance', dict(instance_id=reply['instance_id']))['instance']['job']
-plain = own.submit(node_group='shop', type='async')
+plain = own._submit(node_group='shop', type='async')
 run(plain['instance_id']).result()
 print(job_of(plain)['node_group'])
-flow = own.submit(node_group='shop', delay='1h', workflow=dict(steps=[dict(name='a', job=dict(node_group='far'))]))
+flow = own._submit(node_group='shop', delay='1h', workflow=dict(steps=[dict(name='a', job=dict(node_group='far'))]))
 print(job_of(flow)['workflow']['steps'][0]['job']['node_group'])
-print(fails(run(client.submit(node_group='shop')['instance_id']).cancel).reason)`);
+print(fails(run(client._submit(node_group='shop')['instance_id']).cancel).reason)`);
     expect(output).toBe('test:shop\ntest:far\nINSTANCE_NOT_FOUND\n');
   });
 
@@ -255,9 +262,9 @@ print(fails(run(client.submit(node_group='shop')['instance_id']).cancel).reason)
     const output = await printed(`
 silent = socket.create_server(('127.0.0.1', 0))
 url = f'http://127.0.0.1:{silent.getsockname()[1]}'
-print(fails(lambda: Client(url, timeout=0.1).submit(node_group='a')).reason)
-print(fails(lambda: Client(url, timeout=3600).submit(node_group='a', timeout=0.1)).reason)
-print(fails(lambda: Client('http://${suite.address}').submit(node_group='a')))`);
+print(fails(lambda: Client(url, timeout=0.1)._submit(node_group='a')).reason)
+print(fails(lambda: Client(url, timeout=3600).call('AdminService/ListQueues', {}, retry_for=0.1)).reason)
+print(fails(lambda: Client('http://${suite.address}')._submit(node_group='a')))`);
     expect(output).toMatch(/^UNREACHABLE\nUNREACHABLE\nCONFIG_INVALID: .* speaks gRPC/);
   });
 });

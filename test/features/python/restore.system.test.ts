@@ -22,13 +22,13 @@ def until(task, gate):
     say(f'at {gate}')
     while not os.path.exists(f'{sys.argv[2]}/{gate}'): task.sleep(0.05)
 
-@worker.runner('charge')
+@worker._runner('charge')
 def charge(task): say(f"charged {task.job['task_id']}")
 
-@worker.runner('outer')
+@worker._runner('outer')
 def outer(task): task.add_parts([dict(name='is-part')])
 
-@worker.runner()
+@worker._runner()
 def run(task):
     style = task.job['task_id']
     # The parts run only after the restore, when the test lets them.

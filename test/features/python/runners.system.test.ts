@@ -18,7 +18,7 @@ function start(group: string, options: string, code = '', url = suite.consoleUrl
 import array, asyncio, ctypes, dataclasses, datetime, logging, os, signal, threading, time
 from light_task_scheduler import *
 worker = Worker(Client('${url}'), '${group}', ${options})
-worker.runner()(lambda task: eval(task.text()))
+worker._runner()(lambda task: eval(task.payload.decode()))
 def say(text): os.write(1, f'{text}\\n'.encode())
 ${code}
 worker.run()`,
@@ -246,7 +246,7 @@ def orders(task):
     onTestFinished(() => proxy.close());
     const code = `
 import sys
-sys.modules[Task.__module__].CALL_TIMEOUT = 0
+sys.modules['light_task_scheduler._task'].CALL_TIMEOUT = 0
 def saves(task):
     say('begun'); input(); threading.Timer(0.5, say, ['tried']).start(); task.save(1)`;
     const url = `http://${await proxy.start(new URL(suite.consoleUrl).host, false)}`;
@@ -341,7 +341,7 @@ def marks(task):
     python('-c', exampleOf('words.py', suite.consoleUrl));
     const count = sized(3, 300);
     const texts = Object.fromEntries(Array.from({ length: count }, (_, n) => [`text-${n}`, 'two words']));
-    expect(await run('library', JSON.stringify(texts), { type: 'words' })).toBe(`SUCCEEDED: ${2 * count}`);
+    expect(await run('library', JSON.stringify({ texts }), { type: 'words' })).toBe(`SUCCEEDED: ${2 * count}`);
   });
 
   it('a backlog of runs with parts needs a bounded number of threads', async () => {
@@ -349,7 +349,7 @@ def marks(task):
     const ids = await Promise.all(
       Array.from({ length: 40 }, (_, n) => suite.submit(`r${n}`, { node_group: 'wide', payload })),
     );
-    start('wide', 'threads=2', `worker.runner('part')(lambda task: None)`);
+    start('wide', 'threads=2', `worker._runner('part')(lambda task: None)`);
     for (const id of ids) expect(Number((await suite.ended(id)).message)).toBeLessThan(32);
     expect(await run('wide', `task.add_parts([dict(type='part')])`)).toMatch(/^FAILED: a part has no name/);
   });
@@ -370,7 +370,7 @@ def marks(task):
       await run(group, 'worker.stop()');
       await first.result();
       await suite.client.signal({ instance_id: parent, node_group: group }, 'late');
-      const second = start(group, 'processes=1', `worker.runner('part')(lambda task: ${part})`);
+      const second = start(group, 'processes=1', `worker._runner('part')(lambda task: ${part})`);
       expect(await suite.ended(parent)).toMatchObject({ state: `INSTANCE_STATE_${state}`, message, attempt: 2 });
       expect(second.output).not.toContain('called');
     },
@@ -389,7 +389,7 @@ def marks(task):
       const last = workers.at(-1) as Program;
       if (end === 'kill') process.kill(-Number(last.child.pid), 'SIGKILL');
       else await last.result();
-      workers.push(start(group, options, end === 'kill' ? `worker.runner('part')(lambda task: say('part'))` : ''));
+      workers.push(start(group, options, end === 'kill' ? `worker._runner('part')(lambda task: say('part'))` : ''));
     }
     expect(await suite.ended(parent)).toMatchObject({ state: 'INSTANCE_STATE_SUCCEEDED', message: 'billed' });
     const said = workers.flatMap(({ output }) => output.match(/^(called|part)$/gm) ?? []);
@@ -415,7 +415,7 @@ def nap(task):
     const second = start(
       group,
       'processes=1',
-      `${code}\nworker.runner('part')(lambda task: (time.sleep(0.3), say('part')))`,
+      `${code}\nworker._runner('part')(lambda task: (time.sleep(0.3), say('part')))`,
     );
     expect(stateOf(await suite.ended(parent))).toBe('SUCCEEDED');
     const effects = (): string[] => `${first.output}${second.output}`.match(/^(saved|part|woke)$/gm) ?? [];

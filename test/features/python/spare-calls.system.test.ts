@@ -21,7 +21,7 @@ class Fake(Client):
         return {'tasks': [tasks.pop()] if tasks else []}
 worker = Worker(Fake('http://127.0.0.1:1'), 'g', threads=1, lease=3600, grace=600)
 ${code}
-worker.runner()(run)
+worker._runner()(run)
 worker.run()`;
   return python('-c', program).result();
 }

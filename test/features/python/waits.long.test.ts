@@ -38,7 +38,7 @@ describe('the waits of Python', () => {
   // This submit also takes a payload that does not fit.
   const submit = `
 def submit(number, **fields):
-    reply = client.submit(node_group=app.group, type='same', payload_json=dict(number=number), **fields)
+    reply = client._submit(node_group=app.group, type='same', payload_json=dict(number=number), **fields)
     return Run(client, reply, same._signature)`;
 
   it('share one thread and one connection, with timeouts and cancels among them', async () => {
@@ -134,12 +134,12 @@ it('the waits of Python interrupt a poll over TLS, in a namespace of which the t
 import threading, time
 from light_task_scheduler import *
 client = Client('https://${server.addresses.json}', access='${access}', namespace='test')
-idle, ended = (App(client, 'mails').run(client.submit(node_group='mails')['instance_id']) for _ in range(2))
+idle, ended = (App(client, 'mails').run(client._submit(node_group='mails')['instance_id']) for _ in range(2))
 ended.cancel()
 threading.Thread(target=idle.result, daemon=True).start()
 for _ in range(3):
     time.sleep(0.3)
     try: ended.result()
-    except JobFailed as error: print(error.instance['state'])`;
-  expect(await python('-c', code).result()).toBe('INSTANCE_STATE_CANCELLED\n'.repeat(3));
+    except JobFailed as error: print(error.state)`;
+  expect(await python('-c', code).result()).toBe('CANCELLED\n'.repeat(3));
 });

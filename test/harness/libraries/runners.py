@@ -1,5 +1,6 @@
 """A worker for the tests of the Python library. Its argument is JSON with the options of client and worker."""
 
+import contextlib
 import json
 import multiprocessing
 import sys
@@ -9,7 +10,8 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from decimal import Decimal
 
-from light_task_scheduler import Client, DoNotRetry, RetryLater, Sleep, Task, Worker
+from light_task_scheduler import Client, DoNotRetry, RetryLater, Sleep, Stopped, Worker
+from light_task_scheduler._task import Task
 
 options = json.loads(sys.argv[1])
 worker = Worker(Client(**options.pop("client")), **options)
@@ -20,39 +22,39 @@ def say(text: str) -> None:
     sys.stdout.write(f"{text}\n")
 
 
-@worker.runner("flaky")
+@worker._runner("flaky")
 def flaky(task: Task) -> object:
     errors = [KeyError("order"), RetryLater(0.001), SystemExit(3)]
     if task.attempt <= len(errors):
         raise errors[task.attempt - 1]
-    return {"text": task.text(), "attempt": task.attempt}
+    return {"text": task.payload.decode(), "attempt": task.attempt}
 
 
-@worker.runner("refuses")
+@worker._runner("refuses")
 def refuses(task: Task) -> None:
     raise DoNotRetry("never \ud800")
 
 
-@worker.runner("async")
+@worker._runner("async")
 async def asynchronous(task: Task) -> str:
     return "awaited"
 
 
-@worker.runner("generator")
+@worker._runner("generator")
 def generator(task: Task) -> Iterator[int]:
     yield 1
 
 
-@worker.runner("unawaited")
+@worker._runner("unawaited")
 async def unawaited(task: Task) -> object:
     return asynchronous(task)
 
 
-worker.runner("map")(lambda task: map(say, ["never"]))
-worker.runner("future")(lambda task: ThreadPoolExecutor().submit(lambda: 1 / 0))
+worker._runner("map")(lambda task: map(say, ["never"]))
+worker._runner("future")(lambda task: ThreadPoolExecutor().submit(lambda: 1 / 0))
 
 
-@worker.runner("forks")
+@worker._runner("forks")
 def forks(task: Task) -> object:
     context = multiprocessing.get_context("fork")
     begun = context.Event()
@@ -71,7 +73,7 @@ def forks(task: Task) -> object:
     return child.exitcode
 
 
-@worker.runner("sleeps")
+@worker._runner("sleeps")
 def sleeps(task: Task) -> object:
     if task.checkpoint is None:
         task.save({"page": 2})
@@ -79,28 +81,28 @@ def sleeps(task: Task) -> object:
     return [task.checkpoint, task.signals]
 
 
-@worker.runner("talks")
+@worker._runner("talks")
 def talks(task: Task) -> str:
     for number in range(1_001):
         task.log(f"line {number}")
     return "日" * 300_000
 
 
-@worker.runner("meets")
+@worker._runner("meets")
 def meets(task: Task) -> None:
     four.wait()
 
 
-@worker.runner("obeys")
+@worker._runner("obeys")
 def obeys(task: Task) -> str:
     task.progress(Decimal("0.5"), "half")  # type: ignore[arg-type]
     say(f"begun {task.job['task_id']}")
-    while not task.stopped:
-        time.sleep(0.01)
+    with contextlib.suppress(Stopped):
+        task.sleep(3_600)
     return "cut short"
 
 
-@worker.runner("takes")
+@worker._runner("takes")
 def takes(task: Task) -> object:
     say(f"begun {task.job['task_id']}")
     time.sleep(task.json())

@@ -11,24 +11,28 @@ from typing import Any, Protocol, Unpack, overload
 from .._client import Client
 from .._durable.items import StepOptions, policy_of
 from .._hooks import Hooks
-from .._task import Task
 from .._threads import off_loop
+from .._tracing import job_scope
 from .._values import Json
-from .._worker import Worker
-from .context import job_scope
-from .feedback import Receiver
 from .job import AsyncJob, Job
 from .limits import Limits
 from .live_schedules import Schedules
+from .messages import send_or_start
 from .new_job import NewJob, are_in_transaction, submit_all
+from .operations import Operations, Selection
 from .options import JobOptions, fields_of
-from .recording import RecordingClient
 from .run import Run, stored_run
-from .schedules import apply_schedules, warn_of_missing_schedules
-from .signature import UntypedResult
+from .schedules import Applied, apply_schedules, warn_of_missing_schedules
+from .signature import JobSignature, RawSignature, UntypedResult
 from .status import JobResult
 from .type_rules import type_limits, type_rules_of
+from .worker_options import WorkerOptions
 from .workflow import Step, Workflow
+
+lazy from .._task import Task
+lazy from .._worker import Worker
+lazy from .feedback import Receiver
+lazy from .recording import RecordingClient
 
 
 class _JobDecorator(Protocol):
@@ -43,7 +47,7 @@ class _JobDecorator(Protocol):
         ...
 
 
-class App(Hooks):
+class App(Hooks, Operations[object]):
     """The jobs and hooks of one group. Submitters and workers import the same object."""
 
     def __init__(self, client: Client, group: str) -> None:
@@ -55,7 +59,7 @@ class App(Hooks):
         self._type_rules: dict[str, Json] = {}
         self._schedules: list[Json] = []
         self._has_applied = False
-        self.around(job_scope)
+        self._has_async_jobs = False
 
     def job(
         self,
@@ -65,6 +69,7 @@ class App(Hooks):
         step_options: StepOptions | None = None,
         removed: Sequence[str] = (),
         partial_payload: bool = False,
+        raw_payload: bool = False,
         max_running: int | None = None,
         starts_per_second: float | None = None,
         **options: Unpack[JobOptions],
@@ -78,6 +83,8 @@ class App(Hooks):
 
         A worker passes a job on if its function would not get a member that a typed submit has sent. `removed` lists
         the members that it may go without, such as "rows.note", and `partial_payload` allows that for all.
+
+        With `raw_payload`, the function has one parameter, which gets the payload as bytes.
         """
         if not isinstance(job_type, str) or job_type in self._runners:
             raise ValueError('give each job a type of its own, as in @app.job("mail")')
@@ -95,7 +102,9 @@ class App(Hooks):
             is_async = inspect.iscoroutinefunction(function)
             if step_timeout and not is_async:
                 raise TypeError("only the steps of an async job can have a timeout; a plain one cannot be cancelled")
-            job: Any = (AsyncJob if is_async else Job)(self, function, fields)
+            signature = (RawSignature if raw_payload else JobSignature)(function)
+            job: Any = (AsyncJob if is_async else Job)(self, function, fields, signature)
+            self._has_async_jobs |= is_async
             job._removed, job._reads_part = tuple(removed), partial_payload
             if durable:
                 job._step_options = step_options or {}
@@ -120,11 +129,25 @@ class App(Hooks):
             return [await job._asubmit(self.client) for job in given]
         return await off_loop(lambda: submit_all(self.client, given))
 
-    def run(self, instance_id: str) -> Run[Any]:
+    def send_or_start[Result](
+        self, job: NewJob[Result], name: str, value: object = "", *, message_id: str = ""
+    ) -> Run[Result]:
+        """Sends a message to the live run of a durable job's task_id, and starts the job first if none lives.
+
+        A run that was started in this way and succeeds passes its unread messages to a new run.
+        """
+        return send_or_start(self.client, job, name, value, message_id)
+
+    async def asend_or_start[Result](
+        self, job: NewJob[Result], name: str, value: object = "", *, message_id: str = ""
+    ) -> Run[Result]:
+        return await off_loop(lambda: self.send_or_start(job, name, value, message_id=message_id))
+
+    def run(self, instance_id: str) -> Run[object]:
         """Returns the run of any job by its id. Its result is JSON, or else text. `Job.run` has the typed result."""
         return stored_run(self.client, instance_id, UntypedResult())
 
-    def worker(self, **options: Any) -> Worker:
+    def worker(self, **options: Unpack[WorkerOptions]) -> Worker:
         """Returns a Worker with these options, for the jobs and hooks that are registered when it starts."""
         worker = Worker(self.client, self.group, **options)
         worker._runners.by_type.maps.append(self._runners)
@@ -134,8 +157,8 @@ class App(Hooks):
         worker._after_start = self._check_schedules
         return worker
 
-    def apply(self, owner: str, revision: int, *, keep_edits: bool = True) -> Json:
-        """Makes the declared schedules the only ones of this owner. Returns `changes` and `superseded`.
+    def apply(self, owner: str, revision: int, *, keep_edits: bool = True) -> Applied:
+        """Makes the declared schedules the only ones of this owner.
 
         The revision starts at 1 and grows with each deployment. A lower one changes nothing.
         A field that an operator has edited stays until its declaration changes, unless `keep_edits` is False.
@@ -144,7 +167,7 @@ class App(Hooks):
         self._has_applied = True
         return result
 
-    async def aapply(self, owner: str, revision: int, *, keep_edits: bool = True) -> Json:
+    async def aapply(self, owner: str, revision: int, *, keep_edits: bool = True) -> Applied:
         return await off_loop(lambda: self.apply(owner, revision, keep_edits=keep_edits))
 
     def receive(self, group: str, handler: Callable[[JobResult], object], stop: threading.Event | None = None) -> None:
@@ -170,6 +193,9 @@ class App(Hooks):
         recorder = RecordingClient()
         with recorder.replacing(self.client), job_scope(recorder.new_task(self.group, attempt, checkpoint)):
             yield recorder.jobs
+
+    def _selection(self) -> Selection:
+        return Selection(self.client, {"node_group": self.group}, UntypedResult())
 
     def _check_schedules(self) -> None:
         if self._schedules and not self._has_applied:

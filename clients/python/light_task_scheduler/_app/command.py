@@ -2,6 +2,8 @@
 
 import logging
 from argparse import ArgumentParser, BooleanOptionalAction
+from collections.abc import Sequence
+from typing import cast
 
 from .._durations import seconds_of
 from .._errors import LtsError
@@ -9,6 +11,8 @@ from .._logs import TaskLogHandler
 from .._values import Json
 from .._worker import Worker
 from .app import App
+from .schedules import apply_schedules
+from .worker_options import WorkerOptions
 
 
 def duration(text: str) -> float:
@@ -45,14 +49,32 @@ def owner_flags_error(flags: Json) -> str:
     return ""
 
 
-def apply_by_flags(app: App, flags: Json) -> None:
-    if flags["owner"] is not None:
-        set_up_logs()
-        app.apply(flags["owner"], flags["revision"], keep_edits=flags["keep_edits"] is not False)
+def apply_by_flags(apps: Sequence[App], flags: Json) -> None:
+    """Applies the schedules of all apps in one call, since a call deletes the other schedules of its owner."""
+    if flags["owner"] is None:
+        return
+    client = apps[0].client
+    if any((app.client._consoles._urls, app.client._namespace) != (client._consoles._urls, client._namespace)
+           for app in apps):
+        raise ValueError("--owner needs apps with the same address and namespace; call app.apply for each instead")
+    set_up_logs()
+    schedules = [schedule for app in apps for schedule in app._schedules]
+    apply_schedules(client, flags["owner"], flags["revision"], schedules, flags["keep_edits"] is not False)
+    for app in apps:
+        app._has_applied = True
 
 
-def worker_options(flags: Json) -> Json:
-    return {name: flags[name] for name in _FLAGS if flags[name] is not None}
+def worker_options(flags: Json) -> WorkerOptions:
+    return cast(WorkerOptions, {name: flags[name] for name in _FLAGS if flags[name] is not None})
+
+
+def joint_worker(apps: Sequence[App], options: WorkerOptions) -> Worker:
+    """Returns a worker that serves all apps, each with its own slots and hooks."""
+    worker, *peers = [app.worker(**options) for app in apps]
+    for number, peer in enumerate(peers, 2):
+        peer._id_suffix = f"-{number}"
+    worker._peers = peers
+    return worker
 
 
 def set_up_logs() -> None:

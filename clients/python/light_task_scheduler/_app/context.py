@@ -1,38 +1,36 @@
-"""The running attempt, as a typed job sees it, and its trace."""
+"""The running attempt, as a typed job and its hooks see it."""
 
 import contextlib
 import functools
-import importlib
 import json
-import sys
-from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
-from contextvars import ContextVar
+from collections.abc import Awaitable, Callable, Iterable, Sequence
 from datetime import datetime
-from typing import Any, Unpack, overload
+from typing import Any, TypeForm, Unpack, overload
 
-from .._batches import whole_results
-from .._durable.async_steps import run_step, run_wait, suspending_last
-from .._durable.batches import run_durable_batch
+from .._current import current_task
 from .._durable.items import Received, StepOptions
-from .._durable.steps import Steps
 from .._durations import Duration
 from .._ended_parts import EndedParts
 from .._one_part import Part, batch_name, only_result
-from .._task import Task
 from .._threads import off_loop
-from .._values import Json
+from .._tracing import job_scope
+
+lazy from .._batches import whole_results
+lazy from .._durable.async_steps import run_step, run_wait, suspending_last
+lazy from .._durable.batches import run_durable_batch
+lazy from .._durable.steps import Steps
+lazy from .._task import Task
 
 _Names = str | Sequence[str]
 _Deadline = Duration | datetime | None
-_TRACE_FIELDS = {"traceparent": "trace_parent", "tracestate": "trace_state"}
 
 
 class JobContext:
-    """Has the members of Task that a typed job needs."""
+    """One attempt of a job."""
 
     def __init__(self, task: Task) -> None:
         self._task = task
-        self.job, self.instance_id, self.attempt = task.job, task.instance_id, task.attempt
+        self.instance_id, self.attempt = task.instance_id, task.attempt
         self.fencing_token, self.scheduled_time, self.period = task.fencing_token, task.scheduled_time, task.period
         self.shard, self.inputs, self.signals = task.shard, task.inputs, task.signals
         self.log, self.progress = task.log, task.progress
@@ -43,7 +41,11 @@ class JobContext:
         self.save = task.save
         self.save_now = task.save_now
         self.retries_used, self.retries_left = task.retries_used, task.retries_left
-        self.task_id: str = task.job.get("task_id", "")
+        self.task_id, self.type = task.task_id, task.type
+        #: The group, with the prefix of its namespace.
+        self.group: str = task.job["node_group"]
+        self.limit_key: str = task.job.get("limit_key", "")
+        self.params: dict[str, str] = task.job.get("ext_params", {})
 
     @property
     def checkpoint(self) -> Any:
@@ -67,14 +69,14 @@ class JobContext:
         """Like `run_part`, without blocking the event loop."""
         return only_result(part, await self.arun_parts(batch_name(part), [part]))
 
-    def _run_parts(self, name: str, parts: Iterable[Mapping[str, Any]], *, max_parallel: int = 0) -> EndedParts:
+    def _run_parts(self, name: str, parts: Iterable[Part[object]], *, max_parallel: int = 0) -> EndedParts:
         """Runs parts from `Job.part`, and waits for them without a slot. A durable job calls it outside of steps."""
         if steps := self._task._steps:
             with steps.journal.calling():
                 return run_durable_batch(steps, self._task._parts, name, parts, max_parallel)
         return self._task.run_parts(name, parts, max_parallel=max_parallel)
 
-    async def arun_parts(self, name: str, parts: Iterable[Mapping[str, Any]], *, max_parallel: int = 0) -> EndedParts:
+    async def arun_parts(self, name: str, parts: Iterable[Part[object]], *, max_parallel: int = 0) -> EndedParts:
         """Like `run_parts`, without blocking the event loop. It has read the results when it returns."""
         async with contextlib.AsyncExitStack() as opened:
             if steps := self._task._steps:
@@ -82,6 +84,28 @@ class JobContext:
             ended = await off_loop(lambda: self.run_parts(name, parts, max_parallel=max_parallel))
         results = await off_loop(lambda: ended._results(True))
         return EndedParts(ended._failed, functools.partial(whole_results, results), ended._on_read)
+
+    def add_parts(self, parts: Iterable[Part[object]]) -> int:
+        """Stores parts without waiting, as a shard must, and returns their number. The run fails if one of them does.
+
+        They run in the group and under the key of this run, and cannot wait for parts themselves.
+        """
+        return self._task.add_parts(map(self._as_plain_part, parts))
+
+    async def aadd_parts(self, parts: Iterable[Part[object]]) -> int:
+        return await off_loop(lambda: self.add_parts(parts))
+
+    def _as_plain_part(self, part: Part[object]) -> dict[str, object]:
+        """Another group stays in the fields, so that the part is refused."""
+        dropped = ("as_job",) if self._task._parts.runs_elsewhere(part) else ("as_job", "node_group")
+        return {name: value for name, value in part.items() if name not in dropped}
+
+    def rest_key(self, duration: Duration) -> None:
+        """Starts no job with this run's `limit_key` for a time, such as after a status 429. This attempt goes on."""
+        self._task.rest_key(duration)
+
+    async def arest_key(self, duration: Duration) -> None:
+        await off_loop(lambda: self.rest_key(duration))
 
     def check_stop(self) -> None:
         """Raises Stopped after a cancel, the time limit, a lost lease or the grace time of a shutdown."""
@@ -111,14 +135,12 @@ class JobContext:
 
     @overload
     def step[Result](
-        self, name: str, work: Callable[[str], Result], *, returns: type[Result], **options: Unpack[StepOptions]
+        self, name: str, work: Callable[[str], Result], *, returns: TypeForm[Result], **options: Unpack[StepOptions]
     ) -> Result:
         ...
 
     @overload
-    def step(
-        self, name: str, work: Callable[[str], object], *, returns: Any = ..., **options: Unpack[StepOptions]
-    ) -> Any:
+    def step(self, name: str, work: Callable[[str], object], **options: Unpack[StepOptions]) -> Any:
         ...
 
     def step(self, name: str, work: Callable[[str], object], *, returns: Any = Any, **options: Any) -> Any:
@@ -128,7 +150,7 @@ class JobContext:
         that cannot be stored fails the run. Raises StepFailed after the last try.
         """
         # A thread of the job's own pool has no current job.
-        with contextlib.nullcontext() if _current_task.get() is self._task else job_scope(self._task):
+        with contextlib.nullcontext() if current_task.get() is self._task else job_scope(self._task):
             return self._steps.step(name, work, returns, options)
 
     @overload
@@ -137,15 +159,13 @@ class JobContext:
         name: str,
         work: Callable[[str], Awaitable[Result]],
         *,
-        returns: type[Result],
+        returns: TypeForm[Result],
         **options: Unpack[StepOptions],
     ) -> Result:
         ...
 
     @overload
-    async def astep(
-        self, name: str, work: Callable[[str], Awaitable[object]], *, returns: Any = ..., **options: Unpack[StepOptions]
-    ) -> Any:
+    async def astep(self, name: str, work: Callable[[str], Awaitable[object]], **options: Unpack[StepOptions]) -> Any:
         ...
 
     async def astep(self, name: str, work: Callable[[str], object], *, returns: Any = Any, **options: Any) -> Any:
@@ -173,42 +193,8 @@ class JobContext:
         raise RuntimeError("steps and waits need a job with durable=True that a worker runs; in tests, use lts.worker")
 
 
-_current_task: ContextVar[Task | None] = ContextVar("current_task", default=None)
-
-
 def current_job() -> JobContext:
     """Returns the attempt in which the caller runs."""
-    if task := _current_task.get():
+    if task := current_task.get():
         return JobContext(task)
     raise RuntimeError("no job runs here; pass the context to your own threads, and use app.testing() in tests")
-
-
-@contextlib.contextmanager
-def job_scope(task: Task) -> Iterator[None]:
-    """Makes an attempt the current one, and its trace that of the application's OpenTelemetry."""
-    with contextlib.ExitStack() as opened:
-        opened.callback(_current_task.reset, _current_task.set(task))
-        if propagator := _propagator():
-            is_new_trace = "lts=link" in task.job.get("trace_state", "").split(",")
-            context = sys.modules["opentelemetry.context"]
-            opened.callback(context.detach, context.attach(propagator.extract({} if is_new_trace else _headers(task))))
-        yield
-
-
-def trace_fields() -> Json:
-    """Returns the trace for a new job: that of the active span, or without OpenTelemetry that of the current job."""
-    headers: Json = {}
-    if propagator := _propagator():
-        propagator.inject(headers)
-    elif task := _current_task.get():
-        headers = _headers(task)
-    return {_TRACE_FIELDS[name]: value for name, value in headers.items()}
-
-
-def _headers(task: Task) -> Json:
-    return {name: task.job[field] for name, field in _TRACE_FIELDS.items() if field in task.job}
-
-
-def _propagator() -> Any:
-    if "opentelemetry.trace" in sys.modules:
-        return importlib.import_module("opentelemetry.trace.propagation.tracecontext").TraceContextTextMapPropagator()

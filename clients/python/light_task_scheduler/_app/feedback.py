@@ -13,7 +13,7 @@ from .._link import Link
 from .._logs import logger
 from .._signals import on_signals
 from .._values import Json
-from .status import JobResult
+from .status import JobResult, job_result
 
 _RESULT_LEASE_MS = 30_000
 _RESULT_PAUSE = 0.5
@@ -46,7 +46,7 @@ class Receiver:
 
     def _handle(self, result: Json) -> bool:
         try:
-            resolve(self._handler(JobResult(result)), Link(self._loop))
+            resolve(self._handler(job_result(result)), Link(self._loop))
         except Exception:
             logger.exception("the handler has failed for the result of run %s", result["instance_id"])
             return False

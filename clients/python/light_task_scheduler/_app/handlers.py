@@ -3,14 +3,15 @@
 import json
 from collections.abc import Callable
 from datetime import datetime
-from typing import Any, Literal, NoReturn, overload
+from typing import Any, Literal, NoReturn, TypeForm, overload
 
-from .._durable.stored import read_step
 from .._errors import DoNotRetry
-from .._task import Task
 from .._values import Json
 from .signature import JobSignature, parameter_names
 from .status import time_in
+
+lazy from .._durable.stored import read_step
+lazy from .._task import Task
 
 
 class EndedRun:
@@ -30,11 +31,11 @@ class EndedRun:
         self.steps: tuple[str, ...] = (*self._results, *facts.get("omitted_steps", ()))
 
     @overload
-    def result[Result](self, step: str, returns: type[Result]) -> Result | None:
+    def result[Result](self, step: str, returns: TypeForm[Result]) -> Result | None:
         ...
 
     @overload
-    def result(self, step: str, returns: Any = ...) -> Any:
+    def result(self, step: str) -> Any:
         ...
 
     def result(self, step: str, returns: Any = Any) -> Any:

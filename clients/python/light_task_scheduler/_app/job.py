@@ -5,20 +5,16 @@ import functools
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any, Unpack, cast, overload
 
-from .._awaiting import resolve
 from .._durable.items import StepOptions
-from .._durable.journal import Journal
-from .._durable.steps import Steps
+from .._ended_parts import PartResult
 from .._errors import UnknownMembers, UnreadablePayload
 from .._jobs import is_schedule
 from .._one_part import Part
-from .._own_tasks import package_of
-from .._ended_parts import PartResult
-from .._task import Task
 from .._threads import off_loop
 from .._values import Json, truncated_kind
 from .handlers import ended_run_of, wanted_arguments
 from .new_job import NewJob
+from .operations import Operations, Selection
 from .options import JobOptions, fields_of, step_fields
 from .run import Run, find_run, stored_run
 from .signature import JobSignature
@@ -26,19 +22,25 @@ from .status import JobResult, RunStatus
 from .type_rules import without_type_retries
 from .workflow import Step
 
+lazy from .._awaiting import resolve
+lazy from .._own_tasks import package_of
+lazy from .._task import Task
+
 if TYPE_CHECKING:
     from .app import App
 
 
-class Job[**Arguments, Returned, Result]:
+class Job[**Arguments, Returned, Result](Operations[Result]):
     """A function that `App.job` has registered. Calling it runs it in place.
 
     `Returned` is the value of such a call: the result, or a coroutine with it.
     """
 
-    def __init__(self, app: App, function: Callable[Arguments, Returned], fields: Json) -> None:
+    def __init__(
+        self, app: App, function: Callable[Arguments, Returned], fields: Json, signature: JobSignature
+    ) -> None:
         functools.update_wrapper(self, function)
-        self._app, self._function, self._fields, self._signature = app, function, fields, JobSignature(function)
+        self._app, self._function, self._fields, self._signature = app, function, fields, signature
         self._defaults = fields
         # The fields that `using` has given.
         self._own: Json = {}
@@ -79,6 +81,14 @@ class Job[**Arguments, Returned, Result]:
             raise TypeError('a schedule needs its times, as in job.using(cron="0 3 * * *").schedule()')
         self._app._schedules.append({"task_id": self._fields["type"], **self._new_job(args, kwargs)._fields})
 
+    @overload
+    def step(self, /) -> Step:
+        ...
+
+    @overload
+    def step(self, /, *args: Arguments.args, **kwargs: Arguments.kwargs) -> Step:
+        ...
+
     def step(self, /, *args: Any, **kwargs: Any) -> Step:
         """Returns a step for `App.workflow`. Leave the arguments out if `input` or `for_each` supplies one."""
         fields = self._new_job(args, kwargs)._fields if args or kwargs else self._fields
@@ -96,12 +106,15 @@ class Job[**Arguments, Returned, Result]:
         """Returns the run with a stored id. It makes no call."""
         return stored_run(self._app.client, instance_id, self._signature)
 
-    def find(self, task_id: str) -> Run[Result] | None:
-        """Returns the newest run with this task_id, or None."""
-        return find_run(self._app.client, self._fields["node_group"], task_id, self._signature)
+    def find(self, task_id: str = "", *, request_id: str = "") -> Run[Result] | None:
+        """Returns the newest run with this task_id, or the run with this request_id, or None."""
+        if bool(task_id) == bool(request_id):
+            raise TypeError("give either a task_id or a request_id")
+        name = {"task_id": task_id} if task_id else {"request_id": request_id}
+        return find_run(self._app.client, {"node_group": self._fields["node_group"], **name}, self._signature)
 
-    async def afind(self, task_id: str) -> Run[Result] | None:
-        return await off_loop(lambda: self.find(task_id))
+    async def afind(self, task_id: str = "", *, request_id: str = "") -> Run[Result] | None:
+        return await off_loop(lambda: self.find(task_id, request_id=request_id))
 
     def result(self, ended: PartResult | JobResult | RunStatus | str) -> Result:
         """Reads the return value from a part, a received result, a status, or an entry of `current_job().inputs`."""
@@ -150,6 +163,13 @@ class Job[**Arguments, Returned, Result]:
         self._app._type_rules[self.type].update({name: value for name, value in rules.items() if value is not None})
         return handler
 
+    def _selection(self) -> Selection:
+        for name in ("limit_key", "task_id"):
+            if name in self._own:
+                raise TypeError(f"using({name}=...) selects no runs; give {name} to list, retry_all or cancel_all")
+        fields = {"node_group": self._fields["node_group"], "type": self.type}
+        return Selection(self._app.client, fields, self._signature)
+
     def _new_job(self, args: Any, kwargs: Any) -> NewJob[Result]:
         return NewJob({**self._fields, **self._signature.write_arguments(args, kwargs)}, self._signature)
 
@@ -181,10 +201,7 @@ class AsyncJob(Job[Any, Any, Any]):
 
 def _call_durable_job(task: Task, function: Callable[..., object], arguments: Json, defaults: StepOptions) -> object:
     """After a suspension it returns None, so that hooks see no failure. The link then has the ending."""
-    attempt = dict(instance_id=task.instance_id, attempt=task.attempt, fencing_token=str(task.fencing_token))
-    attempt.update(node_group=task.job["node_group"], node_id=task._node_id)
-    journal = Journal(task._client, task._link, attempt)
-    task._steps = Steps(journal, task._link, defaults)
+    journal = task.open_steps(defaults)
     try:
         journal.open()
         result = call_job(task, function, (), arguments)

@@ -6,8 +6,8 @@ from typing import Any
 
 from .._client import Client
 from .._threads import off_loop
+from .._tracing import trace_fields
 from .._values import Json
-from .context import trace_fields
 from .options import without_db
 from .run import ResultReader, Run
 
@@ -20,7 +20,7 @@ class NewJob[Result]:
 
     def _submit(self, client: Client) -> Run[Result]:
         job = self._for_submit()
-        return self._run_of(client, client.submit(**job) if self._db is None else client._insert(self._db, job))
+        return self._run_of(client, client._submit(**job) if self._db is None else client._insert(self._db, job))
 
     async def _asubmit(self, client: Client) -> Run[Result]:
         if self._db is None:
@@ -28,9 +28,11 @@ class NewJob[Result]:
         return self._run_of(client, await client._ainsert(self._db, self._for_submit()))
 
     def _for_submit(self) -> Json:
-        """Adds the current trace, and the guard against a job of another type with the same task_id."""
-        job = self._fields
-        return {"same_type_only": True, **({} if "trace_parent" in job else trace_fields()), **job}
+        """Adds the current trace and baggage, and the guard against a job of another type with the same task_id."""
+        job, context = self._fields, trace_fields()
+        if "trace_parent" in job:
+            context.pop("trace_state", None)
+        return {"same_type_only": True, **context, **job}
 
     def _run_of(self, client: Client, reply: Json) -> Run[Result]:
         if "message" in reply:
@@ -41,7 +43,7 @@ class NewJob[Result]:
 def submit_all[Result](client: Client, jobs: Sequence[NewJob[Result]]) -> list[Run[Result]]:
     if are_in_transaction(jobs):
         return [job._submit(client) for job in jobs]
-    replies = client.submit_many(job._for_submit() for job in jobs)
+    replies = client._submit_many(job._for_submit() for job in jobs)
     return [job._run_of(client, reply) for job, reply in zip(jobs, replies)]
 
 

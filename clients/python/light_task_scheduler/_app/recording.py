@@ -14,9 +14,10 @@ from .._values import Json
 
 _IDLE_METHODS = (
     "JobService/Emit",
+    "JobService/RestKey",
     "JobService/SaveCheckpoint",
     "ScheduleService/GetSchedule",
-    "ScheduleService/ListAppliedGroups",
+    "ScheduleService/ApplyAll",
     "ScheduleService/ApplyDefinitions",
     "TaskService/ExchangeTasks",
     "FeedbackService/TakeFeedback",
@@ -31,21 +32,21 @@ class RecordingClient(Client):
         #: The fields of each submitted job. A JSON `payload` is parsed.
         self.jobs: list[Json] = []
 
-    def submit(self, *, timeout: Duration | None = None, **job: Any) -> Json:
+    def _submit(self, **job: Any) -> Json:
         reply = {"instance_id": new_job(job)["instance_id"], "outcome": "SUBMIT_OUTCOME_ACCEPTED"}
         if job.get("content_type") == "application/json" and "payload" in job:
             job["payload"] = json.loads(job["payload"])
         self.jobs.append(job)
         return reply
 
-    def submit_many(self, jobs: Iterable[Mapping[str, Any]], *, timeout: Duration | None = None) -> list[Json]:
-        return [self.submit(**job) for job in jobs]
+    def _submit_many(self, jobs: Iterable[Mapping[str, Any]], no_fail_store: bool = False) -> list[Json]:
+        return [self._submit(**job) for job in jobs]
 
     def _insert(self, db: object, job: Json) -> Json:
-        return self.submit(**job)
+        return self._submit(**job)
 
     async def _ainsert(self, db: object, job: Json) -> Json:
-        return self.submit(**job)
+        return self._submit(**job)
 
     def call(
         self, method: str, request: Json, *, retry_for: Duration | None = None, timeout: Duration | None = None
@@ -60,7 +61,7 @@ class RecordingClient(Client):
     def replacing(self, client: Client) -> Iterator[None]:
         """Takes over the calls of the client object itself, since the application may use it directly too."""
         former = client.__dict__
-        replaced = ("submit", "submit_many", "call", "_insert", "_ainsert")
+        replaced = ("_submit", "_submit_many", "call", "_insert", "_ainsert")
         client.__dict__ = {**former, **{name: getattr(self, name) for name in replaced}}
         try:
             yield

@@ -13,7 +13,8 @@ from .._threads import off_loop
 from .._values import Json, encode
 from .codec import write_typed
 from .feed import FeedItem, FeedReader
-from .status import RunStatus, run_status
+from .pages import apages, pages
+from .status import CancelOutcome, LogLine, RunStatus, log_line, run_status
 
 
 class ResultReader(Protocol):
@@ -70,37 +71,76 @@ class Run[Result]:
             for item in await off_loop(reader.next_page):
                 yield item
 
-    def cancel(self, *, skip_handlers: bool = False) -> Json:
+    def logs(self) -> Iterator[LogLine]:
+        """Yields the lines that all attempts have logged so far. The last ones may arrive shortly after the end."""
+        for page in self._log_pages():
+            yield from map(log_line, page.get("lines", ()))
+
+    async def alogs(self) -> AsyncIterator[LogLine]:
+        async for page in apages(self._log_pages()):
+            for line in page.get("lines", ()):
+                yield log_line(line)
+
+    def cancel(self, *, skip_handlers: bool = False) -> CancelOutcome:
         """Cancels the run with its parts. With `skip_handlers`, no `on_cancel` and no `on_failure` runs for it."""
         try:
-            return self._client._cancel(self.instance_id, skip_handlers)
+            reply = self._client._cancel(self.instance_id, skip_handlers)
         except LtsError as error:
             # This only waits for the relay. The run that absorbed a duplicate is another submitter's.
             self._followed_id(error)
-            return self._client._cancel(self.instance_id, skip_handlers)
+            reply = self._client._cancel(self.instance_id, skip_handlers)
+        return cast(CancelOutcome, reply["outcome"].removeprefix("CANCEL_OUTCOME_"))
 
-    async def acancel(self, *, skip_handlers: bool = False) -> Json:
+    async def acancel(self, *, skip_handlers: bool = False) -> CancelOutcome:
         return await off_loop(lambda: self.cancel(skip_handlers=skip_handlers))
+
+    def retry(self, *, from_start: bool = False, force: bool = False) -> Run[Result]:
+        """Runs an ended run again, and returns the new run. A second call returns the same one.
+
+        A failed run keeps the work that is done, unless `from_start`. `force` accepts that some of it may be undone.
+        """
+        reply = self._tell("JobService/RetryJobs", {"from_start": from_start, "force": force})
+        return retried_run(self._client, reply["jobs"][0], self._signature)
+
+    async def aretry(self, *, from_start: bool = False, force: bool = False) -> Run[Result]:
+        return await off_loop(lambda: self.retry(from_start=from_start, force=force))
+
+    def approve(self, step: str, comment: str = "") -> None:
+        """Lets the approval with this name succeed, in the run of a workflow. The first decision stays."""
+        self._tell("JobService/ChangeWorkflow", {"change": "APPROVE", "step": step, "comment": comment})
+
+    async def aapprove(self, step: str, comment: str = "") -> None:
+        await off_loop(lambda: self.approve(step, comment))
+
+    def reject(self, step: str, comment: str = "") -> None:
+        """Lets the approval with this name fail."""
+        self._tell("JobService/ChangeWorkflow", {"change": "REJECT", "step": step, "comment": comment})
+
+    async def areject(self, step: str, comment: str = "") -> None:
+        await off_loop(lambda: self.reject(step, comment))
 
     def signal(self, name: str, value: object = "") -> None:
         """Stores a signal, and wakes the run if it sleeps. A value that is no text travels as JSON."""
-        self._tell("JobService/SignalJob", {"name": name, "value": _as_text(value)})
+        self._tell("JobService/SignalJob", {"name": name, "value": as_text(value)})
 
     async def asignal(self, name: str, value: object = "") -> None:
         await off_loop(lambda: self.signal(name, value))
 
     def send(self, name: str, value: object = "", *, message_id: str = "") -> None:
         """Sends a message to a durable run. A second one with the same name and `message_id` is ignored."""
-        self._tell("JobService/SendMessage", {"name": name, "value": _as_text(value), "message_id": message_id})
+        self._tell("JobService/SendMessage", {"name": name, "value": as_text(value), "message_id": message_id})
 
     async def asend(self, name: str, value: object = "", *, message_id: str = "") -> None:
         await off_loop(lambda: self.send(name, value, message_id=message_id))
 
-    def _tell(self, method: str, request: Json) -> None:
+    def _tell(self, method: str, request: Json) -> Json:
         # The lookup keeps the call within the namespace, and finds the run behind a request_id.
         run = self._read()
         found = {"instance_id": run["instance_id"], "node_group": run["job"]["node_group"]}
-        self._client.call(method, {**found, **request})
+        return self._client.call(method, {**found, **request})
+
+    def _log_pages(self) -> Iterator[Json]:
+        yield from pages(self._client, "AdminService/ListLogs", {"instance_id": self._read()["instance_id"]})
 
     def _read(self, **fields: bool) -> Json:
         return self._client._get(self.instance_id, without_payload=True, follow_submit=True, **fields)
@@ -123,8 +163,17 @@ def stored_run[Result](client: Client, instance_id: str, reader: ResultReader) -
     return Run(client, {"instance_id": instance_id, "outcome": "SUBMIT_OUTCOME_ACCEPTED"}, reader)
 
 
-def find_run[Result](client: Client, group: str, task_id: str, reader: ResultReader) -> Run[Result] | None:
-    request = {"node_group": group, "task_id": task_id, "without_payload": True}
+def retried_run[Result](client: Client, retried: Json, reader: ResultReader) -> Run[Result]:
+    """Returns the run that a RetriedJob leads to. Raises LtsError if the retry was refused."""
+    if retried["outcome"] == "RETRY_OUTCOME_REJECTED":
+        raise LtsError(retried["reason"], retried.get("message", ""), 400)
+    if retried["outcome"] == "RETRY_OUTCOME_DUPLICATE_IGNORED":
+        return Run(client, {**retried, "outcome": "SUBMIT_OUTCOME_DUPLICATE_IGNORED"}, reader)
+    return stored_run(client, retried["new_instance_id"], reader)
+
+
+def find_run[Result](client: Client, name: Json, reader: ResultReader) -> Run[Result] | None:
+    request = {**name, "without_payload": True}
     try:
         return stored_run(client, client.call("AdminService/GetInstance", request)["instance"]["instance_id"], reader)
     except LtsError as error:
@@ -137,5 +186,5 @@ def _time_left(timeout: Duration | None, began_at: float) -> float | None:
     return None if timeout is None else max(0.0, round(seconds_of(timeout) - (time.monotonic() - began_at), 2))
 
 
-def _as_text(value: object) -> str:
+def as_text(value: object) -> str:
     return value if isinstance(value, str) else encode(write_typed(value, "value")).decode()

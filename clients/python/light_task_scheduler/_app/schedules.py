@@ -1,7 +1,7 @@
-"""Applies the schedules of an owner, with one call for each group."""
+"""Applies the schedules of an owner."""
 
 from collections.abc import Callable
-from typing import Any
+from typing import Literal, NamedTuple
 
 from .._client import Client
 from .._errors import LtsError
@@ -11,36 +11,55 @@ from .._namespace import in_namespace
 from .._values import Json
 
 
-def apply_schedules(client: Client, owner: str, revision: int, schedules: list[Json], keep_edits: bool) -> Json:
+class AppliedChange(NamedTuple):
+    """What `App.apply` has done to one definition of the owner."""
+
+    group: str
+    kind: Literal["schedule", "handler"]
+    #: The task_id of the schedule, or the type of a failure handler that the owner had applied from a file.
+    name: str
+    outcome: Literal["CREATED", "CHANGED", "DELETED", "UNCHANGED", "ENDED"]
+    changed_fields: list[str]
+    #: The fields that an operator has edited, and that stay.
+    kept_fields: list[str]
+    warnings: list[str]
+
+
+class Applied(NamedTuple):
+    changes: list[AppliedChange]
+    #: Whether nothing was changed, because a higher revision had been applied.
+    superseded: bool
+
+
+def apply_schedules(client: Client, owner: str, revision: int, schedules: list[Json], keep_edits: bool) -> Applied:
     if revision < 1:
         raise ValueError("the revision must be at least 1")
     owner = in_namespace(client._namespace, owner, "node_group")
-    own: dict[str, list[Json]] = {}
-    for job in in_namespace(client._namespace, [_declared(client, owner, revision, each) for each in schedules]):
-        own.setdefault(job["node_group"], []).append(job)
-    result: Json = {"changes": [], "superseded": False}
+    jobs = [_with_count(_declared(client, owner, revision, each)) for each in schedules]
+    request = {"owner": owner, "revision": revision, "jobs": jobs, "keep_edits": keep_edits}
+    reply = client.call("ScheduleService/ApplyAll", request)
+    applied = Applied([_change_of(each) for each in reply.get("changes", ())], reply.get("superseded", False))
+    _log_applied(owner, revision, applied)
+    return applied
 
-    def list_groups() -> set[str]:
-        groups = client.call("ScheduleService/ListAppliedGroups", {"owner": owner}).get("groups", ())
-        result["superseded"] |= any(int(each.get("revision", 0)) > revision for each in groups)
-        return {each["node_group"] for each in groups}
 
-    def send(groups: set[str], **fields: Any) -> None:
-        for group in sorted(groups):
-            if not result["superseded"]:
-                jobs = own.get(group, []) if fields["revision"] else []
-                request: Json = {"owner": owner, "node_group": group, "jobs": jobs, "keep_edits": keep_edits, **fields}
-                reply = client.call("ScheduleService/ApplyDefinitions", request)
-                result["changes"] += reply.get("changes", ())
-                result["superseded"] = bool(fields["revision"] and reply.get("superseded"))
+def _with_count(job: Json) -> Json:
+    """ApplyAll reads a missing repeat_count as 0 runs, so an interval without an end says -1."""
+    has_interval = job.get("repeat_interval") or job.get("repeatInterval")
+    has_end = job.keys() & {"repeat_count", "repeatCount", "daily_window", "dailyWindow"}
+    return {**job, "repeat_count": -1} if has_interval and not has_end else job
 
-    # New groups are claimed with revision 0 before the second look, so one of two replicas sees the other.
-    send(set(own) - list_groups(), revision=0, keep_unlisted=True)
-    list_groups()
-    send(set(own), revision=revision)
-    send(list_groups() - set(own), revision=revision)
-    _log_applied(owner, revision, result)
-    return result
+
+def _change_of(change: Json) -> AppliedChange:
+    return AppliedChange(
+        group=change["node_group"],
+        kind=change["kind"],
+        name=change["name"],
+        outcome=change["outcome"].removeprefix("DEFINITION_OUTCOME_"),
+        changed_fields=change.get("changed_fields", []),
+        kept_fields=change.get("kept_fields", []),
+        warnings=change.get("warnings", []),
+    )
 
 
 def _declared(client: Client, owner: str, revision: int, schedule: Json) -> Json:
@@ -61,11 +80,10 @@ def _declared(client: Client, owner: str, revision: int, schedule: Json) -> Json
         raise
 
 
-def _log_applied(owner: str, revision: int, result: Json) -> None:
-    for change in result["changes"]:
-        outcome = change["outcome"].removeprefix("DEFINITION_OUTCOME_").lower()
-        logger.info("%s %s of group %s: %s", change["kind"], change["name"], change["node_group"], outcome)
-    if result["superseded"]:
+def _log_applied(owner: str, revision: int, applied: Applied) -> None:
+    for change in applied.changes:
+        logger.info("%s %s of group %s: %s", change.kind, change.name, change.group, change.outcome.lower())
+    if applied.superseded:
         logger.warning("the schedules of %s stay as they are, because a revision above %d was applied", owner, revision)
     else:
         logger.info("revision %d of the schedules of %s is applied", revision, owner)

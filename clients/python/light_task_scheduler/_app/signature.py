@@ -7,7 +7,7 @@ import typing
 from collections.abc import Awaitable, Callable, Sequence
 from concurrent.futures import Future
 from functools import cached_property
-from typing import Any
+from typing import Any, cast
 
 from .._errors import DoNotRetry
 from .._values import Json, encode, truncated_kind
@@ -40,13 +40,19 @@ def _step_readings(job: Json, payload: bytes) -> list[object]:
 
 
 class UntypedResult:
-    """Reads the result of a job whose function is unknown: as JSON, or else as text."""
+    """Reads a job whose function is unknown: its arguments as JSON, and its result as JSON or else as text."""
 
     def read_result(self, text: str) -> Any:
         try:
             return parse_exactly(text or "null")
         except ValueError:
             return text
+
+    def read_listed(self, job: Json, payload: bytes) -> Json:
+        try:
+            return cast(Json, read_typed(dict, parse_exactly(payload or b"{}"), "the payload"))
+        except ValueError as error:
+            raise TypeError(f"the payload is no JSON: {error}") from error
 
 
 def _signature_of(function: Callable[..., object]) -> inspect.Signature:
@@ -120,6 +126,9 @@ class JobSignature:
                     problems.append(str(further))
             raise TypeError("; ".join(problems[:2])) from error
 
+    def read_listed(self, job: Json, payload: bytes) -> Json:
+        return self.with_defaults(self.read_job(job, payload))
+
     def with_defaults(self, arguments: Json) -> Json:
         bound = self._signature.bind(**arguments)
         bound.apply_defaults()
@@ -185,3 +194,30 @@ class JobSignature:
             return Any
         holder: Any = types.SimpleNamespace(__annotations__={"hint": annotation})
         return typing.get_type_hints(holder, self._globals, include_extras=True)["hint"]
+
+
+class RawSignature(JobSignature):
+    """The payload is the function's only argument, byte for byte."""
+
+    def __init__(self, function: Callable[..., object]) -> None:
+        super().__init__(function)
+        if len(self.names) != 1:
+            raise TypeError("a job with raw_payload=True has one parameter, which gets the bytes")
+
+    def write_arguments(self, args: tuple[object, ...], kwargs: Json) -> Json:
+        bound = self._signature.bind(*args, **kwargs)
+        bound.apply_defaults()
+        payload = bound.arguments[self.names[0]]
+        if not isinstance(payload, bytes):
+            raise TypeError(f"{self.names[0]} is of type {type(payload).__name__}; a raw payload must be bytes")
+        return {"payload": payload}
+
+    def unknown_paths(self, payload: bytes, removed: Sequence[str]) -> list[str]:
+        return []
+
+    def read_arguments(self, payload: bytes) -> Json:
+        return {self.names[0]: payload}
+
+    @property
+    def only_optional_parameter(self) -> str:
+        return ""

@@ -1,7 +1,7 @@
 """What an application reads about its runs."""
 
 from datetime import datetime, timezone
-from typing import Any, Literal, NamedTuple, cast
+from typing import Literal, NamedTuple, cast
 
 from .._values import Json
 
@@ -9,6 +9,8 @@ RunState = Literal[
     "WAITING", "READY", "EXECUTING", "CANCELLING", "SUCCEEDED", "FAILED", "CANCELLED", "LOST", "REPLACED", "MISSED",
     "DISCARDED",
 ]  # fmt: skip
+#: CANCELLING: the job was asked to stop. STORED_LOCALLY: the cancel waits in the gateway's FailStore.
+CancelOutcome = Literal["CANCELLED", "CANCELLING", "ALREADY_ENDED", "STORED_LOCALLY"]
 
 
 def time_in(message: Json, field: str) -> datetime | None:
@@ -73,16 +75,45 @@ def run_status(run: Json) -> RunStatus:
     )
 
 
-class JobResult(dict[str, Any]):
-    """The end of a run, as `App.receive` gives it. As a dict it has the fields of JobResult in the contract."""
+class JobResult(NamedTuple):
+    """The end of a run, as `App.receive` gives it."""
 
-    def __init__(self, fields: Json) -> None:
-        super().__init__({"message": "", **fields})
-        self.instance_id: str = self["instance_id"]
-        self.type: str = self.get("type", "")
-        self.task_id: str = self.get("task_id", "")
-        self.state = _state_in(self)
-        self.succeeded = self.state == "SUCCEEDED"
-        #: The result or error as text. `Job.result` reads the typed result.
-        self.message: str = self["message"]
-        self.ended_at = time_in(self, "ended_at")
+    instance_id: str
+    type: str
+    task_id: str
+    state: RunState
+    #: The result or error as text. `Job.result` reads the typed result.
+    message: str
+    ended_at: datetime | None
+    #: The same at each delivery of this result.
+    feedback_id: str
+
+    @property
+    def succeeded(self) -> bool:
+        return self.state == "SUCCEEDED"
+
+
+def job_result(result: Json) -> JobResult:
+    return JobResult(
+        instance_id=result["instance_id"],
+        type=result.get("type", ""),
+        task_id=result.get("task_id", ""),
+        state=_state_in(result),
+        message=result.get("message", ""),
+        ended_at=time_in(result, "ended_at"),
+        feedback_id=result["feedback_id"],
+    )
+
+
+class LogLine(NamedTuple):
+    """A line of the log of a run."""
+
+    at: datetime | None
+    attempt: int
+    level: Literal["DEBUG", "INFO", "WARN", "ERROR"]
+    text: str
+
+
+def log_line(line: Json) -> LogLine:
+    level = line.get("level", "INFO").removeprefix("LOG_LEVEL_")
+    return LogLine(time_in(line, "at"), line.get("attempt", 0), level, line.get("text", ""))

@@ -1,9 +1,11 @@
 """Workflows whose steps are typed jobs."""
 
 import copy
+import json
 import warnings
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any, Literal, Unpack
+from datetime import timedelta
+from typing import TYPE_CHECKING, Literal, Unpack, overload
 
 from .._jobs import is_schedule
 from .._values import Json
@@ -17,11 +19,29 @@ if TYPE_CHECKING:
 
 
 class Step:
-    """A step that `Job.step` has made. Each method returns a changed copy."""
+    """A step that `Job.step` has made, or a wait. Each method returns a changed copy."""
 
-    def __init__(self, job: Json, signature: JobSignature) -> None:
-        self._fields: Json = {"name": job["type"], "job": job, "after": []}
+    def __init__(self, job: Json, signature: JobSignature | None) -> None:
+        self._fields: Json = {"name": job.get("type"), "job": job, "after": []}
+        # A wait has none.
         self._signature = signature
+
+    @staticmethod
+    def pause(name: str, duration: str | timedelta) -> Step:
+        """Waits for a time. Like the other waits, it holds no worker."""
+        return _wait(name, duration)
+
+    @staticmethod
+    def signal(name: str, *, timeout: str | timedelta | None = None, succeed_on_timeout: bool = False) -> Step:
+        """Waits for `Run.signal` with this name, whose value is its result. By default it fails at the timeout."""
+        return _wait(name, timeout, signal=name, succeed_on_timeout=succeed_on_timeout)
+
+    @staticmethod
+    def approval(
+        name: str, text: str = "", *, timeout: str | timedelta | None = None, succeed_on_timeout: bool = False
+    ) -> Step:
+        """Succeeds at `Run.approve`, and fails at `Run.reject`. `text` is the question for the person who decides."""
+        return _wait(name, timeout, approval=True, text=text, succeed_on_timeout=succeed_on_timeout)
 
     @property
     def name(self) -> str:
@@ -33,9 +53,48 @@ class Step:
 
     def after(self, *steps: Step, when: Literal["SUCCESS", "FAILURE", "ALWAYS"] | None = None) -> Step:
         """Starts when all these steps have succeeded, or have ended as `when` says."""
-        edges = [{"step": _name_of(step), **({"when": f"EDGE_WHEN_{when}"} if when else {})} for step in steps]
-        names = {edge["step"] for edge in edges}
-        return self._with(after=[edge for edge in self._fields["after"] if edge["step"] not in names] + edges)
+        changed = self
+        for step in steps:
+            changed = changed._with_edge(step, when=f"EDGE_WHEN_{when}" if when else None)
+        return changed
+
+    def only_if(
+        self,
+        step: Step,
+        path: str = "",
+        *,
+        equals: str | float | bool | None = None,
+        above: float | None = None,
+        below: float | None = None,
+    ) -> Step:
+        """Starts after that step if its result, or the value at `path` in it, meets the condition. Else it is skipped.
+
+        Several conditions must all hold.
+        """
+        text = equals if equals is None or isinstance(equals, str) else json.dumps(equals)
+        bounds = {"equals": text, "above": above, "below": below}
+        condition = {name: value for name, value in bounds.items() if value is not None}
+        if not condition:
+            raise TypeError("only_if needs equals, above or below")
+        earlier = self._edge_to(step).get("conditions", ())
+        return self._with_edge(step, conditions=[*earlier, {"path": path, **condition}])
+
+    @overload
+    def undoes(self, step: Step, /, *further: Step) -> Step:
+        ...
+
+    @overload
+    def undoes(self, anything: bool, /) -> Step:
+        ...
+
+    def undoes(self, first: Step | bool, /, *further: Step) -> Step:
+        """Names the steps whose work this one takes back, as a refund does. False says that a handler undoes nothing.
+
+        Once it has run, the workflow fails, and a retry that would keep that work needs `force`.
+        """
+        if isinstance(first, bool):
+            return self._with(undoes=first, undone_steps=[])
+        return self._with(undoes=True, undone_steps=[_name_of(step) for step in (first, *further)])
 
     def input(self, step: Step) -> Step:
         """Starts after that step, with its result as the argument."""
@@ -60,16 +119,29 @@ class Step:
     def _with_argument_from(self, step: Step) -> Step:
         if self._has_argument():
             raise TypeError(f"step {self.name} has its arguments already; use either step(...), input or for_each")
-        if name := self._signature.only_optional_parameter:
+        if name := self._signature and self._signature.only_optional_parameter:
             advice = "remove its default, unless that value is an object with a member of this name"
             warnings.warn(f"step {self.name} gets no item or result as its parameter {name}; {advice}", stacklevel=3)
-        follows_it = any(edge["step"] == _name_of(step) for edge in self._fields["after"])
-        return self if follows_it else self.after(step)
+        return self if self._edge_to(step) else self.after(step)
+
+    def _edge_to(self, step: Step) -> Json:
+        return next((edge for edge in self._fields["after"] if edge["step"] == _name_of(step)), {})
+
+    def _with_edge(self, step: Step, **members: object) -> Step:
+        """Adds or changes the dependency on a step. None removes a member."""
+        edge = {"step": _name_of(step), **self._edge_to(step), **members}
+        others = [each for each in self._fields["after"] if each["step"] != step.name]
+        return self._with(after=[*others, {name: value for name, value in edge.items() if value is not None}])
 
     def _with(self, **fields: object) -> Step:
         step = copy.copy(self)
         step._fields = {**self._fields, **fields}
         return step
+
+
+def _wait(name: str, timeout: str | timedelta | None, **members: object) -> Step:
+    limit = {} if timeout is None else {"timeout": timeout}
+    return Step({"wait": {**limit, **members}}, None).named(name)
 
 
 def _name_of(step: Step) -> str:
@@ -83,7 +155,7 @@ def _check_steps(steps: Sequence[Step]) -> None:
     for step in steps:
         if names.count(step.name) > 1:
             raise ValueError(f'two steps are named {step.name}; give one a name with .named("...")')
-        if not step._has_argument():
+        if step._signature and not step._has_argument():
             try:
                 step._signature.read_arguments(b"")
             except TypeError as error:
@@ -102,7 +174,7 @@ class Workflow:
         last = [step for step in steps if step.name not in followed and "on_any_failure" not in step._fields]
         self._reader: ResultReader = UntypedResult()
         if len(last) == 1 and "for_each" not in last[0]._fields:
-            self._reader = last[0]._signature
+            self._reader = last[0]._signature or self._reader
 
     def using(self, **options: Unpack[JobOptions]) -> Workflow:
         """Returns a copy with further options."""
@@ -110,14 +182,14 @@ class Workflow:
         workflow._fields = fields_of(options, self._fields)
         return workflow
 
-    def job(self) -> NewJob[Any]:
+    def job(self) -> NewJob[object]:
         return NewJob(self._fields, self._reader)
 
-    def submit(self) -> Run[Any]:
+    def submit(self) -> Run[object]:
         """Returns the run, whose result is that of the last step."""
         return self.job()._submit(self._app.client)
 
-    async def asubmit(self) -> Run[Any]:
+    async def asubmit(self) -> Run[object]:
         return await self.job()._asubmit(self._app.client)
 
     def schedule(self) -> None:
@@ -126,6 +198,6 @@ class Workflow:
             raise TypeError('a schedule needs its times, as in workflow.using(cron="0 3 * * *").schedule()')
         self._app._schedules.append({"task_id": self._name, **without_db(self._fields)})
 
-    def run(self, instance_id: str) -> Run[Any]:
+    def run(self, instance_id: str) -> Run[object]:
         """Returns the run with a stored id."""
         return stored_run(self._app.client, instance_id, self._reader)

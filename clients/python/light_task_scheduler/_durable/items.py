@@ -13,7 +13,8 @@ from .._durations import Duration, seconds_of
 from .._errors import DoNotRetry, RetryLater, Sleep, deciding_error
 from .._jobs import milliseconds_at
 from .._values import MAX_RESULT_BYTES, Json, UnfinishedWork, encode, sendable
-from .stored import unstorable_json, write_step
+
+lazy from .stored import unstorable_json, write_step
 
 #: The code of a step whose declared result cannot be stored.
 UNSTORABLE_CODE = "RESULT_UNSTORABLE"

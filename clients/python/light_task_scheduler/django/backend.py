@@ -19,16 +19,18 @@ from django.utils import timezone
 from django.utils.json import normalize_json
 from django.utils.module_loading import autodiscover_modules
 
-from .. import Client, DoNotRetry, LtsError, Sleep, Task
-from .._app.context import trace_fields
+from .. import Client, DoNotRetry, LtsError, Sleep
 from .._app.job import call_job
 from .._app.options import fields_of, without_db
 from .._app.type_rules import type_rules_of
 from .._jobs import is_schedule
 from .._threads import off_loop
+from .._tracing import trace_fields
 from .._values import Json
 from .options import SCHEDULE_OPTIONS, task_limits, task_options
 from .outbox import find_row
+
+lazy from .._task import Task
 
 #: The tasks that this process has defined, by import path. No path from a job is ever imported.
 known_tasks: Json = {}
@@ -141,7 +143,7 @@ class Backend(BaseTaskBackend):
         return {**job, "payload_json": normalize_json({"args": args, "kwargs": kwargs})}
 
     def _submit(self, job: Json) -> Any:
-        reply = self.client.submit(**job) if self._db is None else self.client._insert(self._db, job)
+        reply = self.client._submit(**job) if self._db is None else self.client._insert(self._db, job)
         is_duplicate = reply["outcome"] == "SUBMIT_OUTCOME_DUPLICATE_IGNORED"
         run_id = reply["existing_instance_id" if is_duplicate else "instance_id"]
         result = self._result(run_id, job, job["payload_json"])

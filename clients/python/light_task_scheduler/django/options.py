@@ -2,7 +2,7 @@
 
 import importlib
 from collections.abc import Callable
-from typing import Any
+from typing import Any, Unpack
 
 from .._app.options import JobOptions, fields_of
 from .._app.type_rules import type_limits
@@ -12,10 +12,23 @@ task_options: dict[str, dict[str, Any]] = {}
 #: The limits that `task` was given, by the same path.
 task_limits: dict[str, dict[str, Any]] = {}
 #: The options that apply to the schedule of a task, and not to an enqueue.
-SCHEDULE_OPTIONS = ("cron", "time_zone", "every", "overlap")
+SCHEDULE_OPTIONS = (
+    "cron", "time_zone", "every", "fixed_delay", "overlap", "misfire", "start_time", "end_time", "calendar",
+    "calendar_shift",
+)  # fmt: skip
 
 
-def task(function: Callable[..., Any] | None = None, **options: Any) -> Any:
+class TaskOptions(JobOptions, total=False):
+    """The options of Django's decorator, and the limits of a task, beside those of a job."""
+
+    queue_name: str
+    backend: str
+    takes_context: bool
+    max_running: int
+    starts_per_second: float
+
+
+def task(function: Callable[..., Any] | None = None, **options: Unpack[TaskOptions]) -> Any:
     """Like `django.tasks.task`, and also takes JobOptions such as `retries` and `timeout`.
 
     They replace those in JOB of the backend. With `cron` or `every`, the task also has a schedule, without arguments.

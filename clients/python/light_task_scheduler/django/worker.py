@@ -1,18 +1,18 @@
 """Builds the worker for the tasks of a backend, for the command and for tests."""
 
 from collections.abc import Iterator, Sequence
-from typing import Any
+from typing import Unpack
 
 from django.core.management.base import CommandError
 from django.db import close_old_connections, reset_queries
 from django.tasks import task_backends
 from django.utils.module_loading import autodiscover_modules
 
-from .. import App, Task, Worker
+from .. import App, JobContext, Worker, WorkerOptions
 from .backend import Backend, known_tasks
 
 
-def _like_a_request(task: Task) -> Iterator[None]:
+def _like_a_request(job: JobContext) -> Iterator[None]:
     reset_queries()
     close_old_connections()
     try:
@@ -21,7 +21,7 @@ def _like_a_request(task: Task) -> Iterator[None]:
         close_old_connections()
 
 
-def build_worker(alias: str, queues: Sequence[str], **options: Any) -> tuple[App, Worker]:
+def build_worker(alias: str, queues: Sequence[str], **options: Unpack[WorkerOptions]) -> tuple[App, Worker]:
     """Returns an App with the schedules of all tasks of the backend, and a worker for these queues."""
     backend = task_backends[alias]
     for queue in queues:
@@ -36,6 +36,6 @@ def build_worker(alias: str, queues: Sequence[str], **options: Any) -> tuple[App
     worker._groups = list(queues)
     worker.around(_like_a_request)
     for path in known_tasks:
-        worker.runner(path)(backend.perform)
+        worker._runner(path)(backend.perform)
         worker._runners.type_rules[path] = backend.declared_rules(path)
     return app, worker

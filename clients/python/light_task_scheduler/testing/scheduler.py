@@ -1,5 +1,6 @@
 """The scheduler of a test."""
 
+import asyncio
 import contextlib
 import importlib
 import re
@@ -10,20 +11,22 @@ from collections.abc import Iterator
 from concurrent.futures import Future
 from datetime import datetime, timezone
 from pathlib import Path
-from typing import Any
+from typing import Unpack
 
 from .._app.app import App
+from .._app.context import JobContext
+from .._app.worker_options import WorkerOptions
 from .._client import Client
 from .._durations import Duration, seconds_of
 from .._http import Consoles
 from .._jobs import new_id
 from .._jobs import milliseconds_at
 from .._played import Played, now_ms
-from .._task import Task
 from .._threads import off_loop
 from .._values import Json
 from .._worker import Worker
 from .process import ServerProcess
+from .running_worker import RunningWorker
 
 _OWNER = "test"
 _WORKER_START_SECONDS = 60.0
@@ -41,7 +44,7 @@ class Scheduler:
         self.busy_timeout = 10.0
         #: The default of `reset` for `outbox`.
         self.outbox: str | None = None
-        self._worker_count = 0
+        self._workers: list[Worker] = []
 
     def __enter__(self) -> Scheduler:
         self.busy_timeout = 10.0
@@ -63,7 +66,7 @@ class Scheduler:
 
         `outbox` is the URL of a database whose table lts_submit it relays, or the alias of a database of Django.
         """
-        if self._worker_count:
+        if self._workers:
             raise RuntimeError("call reset before you start a worker")
         request: Json = {"call": "reset"}
         outbox = outbox or self.outbox
@@ -99,18 +102,22 @@ class Scheduler:
     async def aadvance(self, time: Duration | datetime, *, while_running: bool = False) -> None:
         await off_loop(lambda: self.advance(time, while_running=while_running))
 
-    def worker(self, app: App, *, schedules: bool = True, **options: Any) -> contextlib.AbstractContextManager[Worker]:
-        """Within `with`, runs the jobs of the app in threads of this process. It applies the declared schedules."""
-        return self._running(app, app.worker(**_worker_options(options)), schedules)
+    def worker(self, app: App, *, schedules: bool = True, **options: Unpack[WorkerOptions]) -> RunningWorker:
+        """Within `with` or `async with`, runs the jobs of the app in this process. It applies the declared schedules.
+
+        With `async with`, async jobs and hooks run on the test's event loop.
+        """
+        worker = app.worker(**_worker_options(options))
+        return RunningWorker(worker, self._running(app, worker, schedules), app._has_async_jobs)
 
     def django_worker(
-        self, *queues: str, backend: str = "default", schedules: bool = True, **options: Any
-    ) -> contextlib.AbstractContextManager[Worker]:
+        self, *queues: str, backend: str = "default", schedules: bool = True, **options: Unpack[WorkerOptions]
+    ) -> RunningWorker:
         """Like `worker`, for the tasks of django.tasks. By default it serves all queues of the backend."""
         names = queues or sorted(importlib.import_module("django.tasks").task_backends[backend].queues) or ["default"]
         build_worker = importlib.import_module("..django.worker", __package__).build_worker
         app, worker = build_worker(backend, names, **_worker_options(options))
-        return self._running(app, worker, schedules)
+        return RunningWorker(worker, self._running(app, worker, schedules), has_async_jobs=False)
 
     def wait_for_worker(self, group: str) -> None:
         """Waits for a worker that the application starts itself. Time waits only for workers that have connected."""
@@ -120,6 +127,9 @@ class Scheduler:
         await off_loop(lambda: self.wait_for_worker(group))
 
     def _play(self, request: Json, while_running: bool) -> None:
+        loop = asyncio._get_running_loop()
+        if loop and any(worker._runners.loop is loop for worker in self._workers):
+            raise RuntimeError(f"{request['call']} would block the loop of the jobs; use await lts.a{request['call']}")
         waiting = {"while_running": while_running, "busy_timeout_ms": round(self.busy_timeout * 1000)}
         self._server.call({**request, **waiting})
 
@@ -140,13 +150,13 @@ class Scheduler:
                 ended.set_result(None)
 
         threading.Thread(target=work, name="lts-test-worker", daemon=True).start()
-        self._worker_count += 1
+        self._workers.append(worker)
         try:
             for group in worker._groups:
                 self._await_node(group, worker._node_id, ended)
             yield worker
         finally:
-            self._worker_count -= 1
+            self._workers.remove(worker)
             worker.stop()
             ended.result()
 
@@ -164,7 +174,7 @@ class Scheduler:
         ended.result()
 
 
-def _closing_django_connections(task: Task) -> Iterator[None]:
+def _closing_django_connections(job: JobContext) -> Iterator[None]:
     """Django cannot drop its test database while a thread of the worker keeps a connection."""
     try:
         yield
@@ -173,7 +183,7 @@ def _closing_django_connections(task: Task) -> Iterator[None]:
             sys.modules["django.db"].connections.close_all()
 
 
-def _worker_options(options: Json) -> Json:
+def _worker_options(options: WorkerOptions) -> WorkerOptions:
     """A test does not wait for jobs that still run at its end."""
     return {"node_id": f"test-{new_id()}", "grace": 0, **options}
 

@@ -46,7 +46,7 @@ class Billing:
 
 
 def book(run):
-    customer = run.task.text().split()[0]
+    customer = run.task.payload.decode().split()[0]
     if customer == "bob" and not (folder / "bank.open").exists():
         if (folder / "bank.declines").exists():
             raise DoNotRetry("declined")
@@ -59,7 +59,7 @@ def book(run):
 
 def serve(styles):
     for job_type, style in styles.items():
-        worker.runner(job_type)(lambda task, style=style: style(Billing(task)))
+        worker._runner(job_type)(lambda task, style=style: style(Billing(task)))
     worker.run()
 
 
@@ -162,7 +162,7 @@ serve(
         readsTruncated=reads_truncated,
         toleratesFailure=tolerates_failure,
         region=lambda run: run.task.add_parts(charges(customers)),
-        meter=lambda run: run.task.text(),
+        meter=lambda run: run.task.payload.decode(),
         large=lambda run: "x (of 70000 bytes)… [truncated]",
         bounce=lambda run: 1 / 0,
         charge=book,

@@ -9,7 +9,8 @@ from typing import Any
 import django
 from asgiref.sync import sync_to_async
 from django.db import DatabaseError, connection, transaction
-from light_task_scheduler import App, Client, Sleep, Task, current_job
+from light_task_scheduler import App, Client, JobContext, Sleep, current_job
+from light_task_scheduler._task import Task
 
 django.setup()
 from shop.models import Page  # noqa: E402
@@ -31,7 +32,7 @@ worker = app.worker(**{sys.argv[1]: 2})
 
 
 def write(job: Any, page: int, database: str = "default") -> None:
-    Page.objects.using(database).create(run=job.job["type"], number=page)
+    Page.objects.using(database).create(run=job.type, number=page)
 
 
 def next_page(job: Any) -> None:
@@ -52,32 +53,32 @@ def loop(job: Any, save: Callable[[int], object]) -> None:
             assert page != 3 or job.attempt > 1
 
 
-worker.runner("loop")(lambda task: loop(task, task.save))
-worker.runner("save_now")(lambda task: loop(task, task.save_now))
+worker._runner("loop")(lambda task: loop(task, task.save))
+worker._runner("save_now")(lambda task: loop(task, task.save_now))
 app.job("typed_loop")(lambda: loop(current_job(), current_job().save))
 app.job("asave")(lambda: loop(current_job(), lambda page: asyncio.run(current_job().asave(page))))
 app.job("async_loop")(lambda: asyncio.to_thread(loop, current_job(), current_job().save))
-worker.runner("decorated")(transaction.atomic(next_page))
+worker._runner("decorated")(transaction.atomic(next_page))
 app.job("typed_decorated")(transaction.atomic(using="other")(transaction.atomic(lambda: next_page(current_job()))))
-worker.runner("hooked")(next_page)
+worker._runner("hooked")(next_page)
 
 
 @worker.around
-def in_transaction(task: Task) -> Any:
-    if task.job["type"] == "hooked":
+def in_transaction(job: JobContext) -> Any:
+    if job.type == "hooked":
         with transaction.atomic():
             yield
     else:
         yield
 
 
-@worker.runner("sleep_in_block")
+@worker._runner("sleep_in_block")
 def sleep_in_block(task: Task) -> None:
     with transaction.atomic():
         next_page(task)
 
 
-@worker.runner("sleep_in_savepoint")
+@worker._runner("sleep_in_savepoint")
 @transaction.atomic
 def sleep_in_savepoint(task: Task) -> None:
     with transaction.atomic():
@@ -89,7 +90,7 @@ async def sleep_in_thread() -> None:
     await sync_to_async(transaction.atomic(next_page))(current_job())
 
 
-@worker.runner("marked_for_rollback")
+@worker._runner("marked_for_rollback")
 def marked_for_rollback(task: Task) -> None:
     with transaction.atomic():
         write(task, 1)
@@ -98,7 +99,7 @@ def marked_for_rollback(task: Task) -> None:
         raise Sleep(0.001)
 
 
-@worker.runner("sleep_after_sql_error")
+@worker._runner("sleep_after_sql_error")
 @transaction.atomic
 def sleep_after_sql_error(task: Task) -> None:
     """PostgreSQL answers the commit of a transaction with a failed statement by a rollback, and reports no error."""
@@ -112,7 +113,7 @@ def sleep_after_sql_error(task: Task) -> None:
             raise Sleep(0.001)
 
 
-@worker.runner("failing_callback")
+@worker._runner("failing_callback")
 def failing_callback(task: Task) -> None:
     """Django skips the callbacks of a commit that follow a failed one."""
     for page in range(task.checkpoint or 1, 6):
@@ -122,7 +123,7 @@ def failing_callback(task: Task) -> None:
             task.save(page + 1)
 
 
-@worker.runner("many_saves")
+@worker._runner("many_saves")
 def many_saves(task: Task) -> object:
     """Returns its last checkpoint, and the number of calls that have stored it."""
     with transaction.atomic():
@@ -131,7 +132,7 @@ def many_saves(task: Task) -> object:
     return [task.checkpoint, CountingClient.saved_runs.count(task.instance_id)]
 
 
-@worker.runner("sleep_after_block")
+@worker._runner("sleep_after_block")
 def sleep_after_block(task: Task) -> None:
     page = task.checkpoint or 1
     try:
@@ -145,7 +146,7 @@ def sleep_after_block(task: Task) -> None:
         raise Sleep(0.001)
 
 
-@worker.runner("polls")
+@worker._runner("polls")
 def polls(task: Task) -> None:
     with transaction.atomic():
         write(task, 1)
@@ -154,7 +155,7 @@ def polls(task: Task) -> None:
             raise Sleep(0.001)
 
 
-@worker.runner("rollbacks")
+@worker._runner("rollbacks")
 def rollbacks(task: Task) -> object:
     """Returns the checkpoints that it has read, and in the end the one that the server has."""
     if task.attempt > 1:
@@ -183,7 +184,7 @@ def rollbacks(task: Task) -> object:
     raise Sleep(0.001)
 
 
-@worker.runner("refused_checkpoint")
+@worker._runner("refused_checkpoint")
 def refused_checkpoint(task: Task) -> None:
     with transaction.atomic():
         task.save("x" * 100_000)

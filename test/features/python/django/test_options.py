@@ -66,7 +66,7 @@ def test_a_task_has_its_own_retries_and_timeout(lts):
 
 def test_a_job_by_name_has_the_rules_and_limits_of_its_task(lts):
     for each in (patient, usual, paced, paced, paced):
-        Client().submit(node_group=each.queue_name, type=each.module_path)
+        Client()._submit(node_group=each.queue_name, type=each.module_path)
     lts.advance("15s")
     assert [calls.count(name) for name in ("patient", "usual", "paced")] == [1, 3, 2]
     lts.advance("5h")

@@ -10,8 +10,9 @@ import time
 from dataclasses import dataclass
 from datetime import datetime
 from decimal import Decimal
+from typing import assert_type
 
-from light_task_scheduler import App, Client, Stopped, current_job
+from light_task_scheduler import App, CancelOutcome, Client, Stopped, current_job
 
 app = App(Client(os.environ["URL"], timeout=200), os.environ["GROUP"])
 
@@ -65,4 +66,12 @@ async def acancels() -> str:
 async def uses() -> int:
     double.submit("7")  # type: ignore[arg-type]
     double.using(retrys=3)  # type: ignore[call-arg]
+    app.worker(thread=2)  # type: ignore[call-arg]
+    app.worker(threads="2")  # type: ignore[arg-type]
+    double.step("7")  # type: ignore[call-overload]
+    double.cancel_all(states=["FAILD"])  # type: ignore[list-item]
+    assert_type(current_job().step("read", lambda key: None, returns=Line | None), Line | None)
+    assert_type(next(double.list(states=["FAILED"])).run.retry().result(), int)
+    assert_type(double.submit(7).cancel(), CancelOutcome)
+    assert_type(app.apply("shop", 1).superseded, bool)
     return double.submit(7).result() + await double(7) + await (await pid.asubmit()).aresult()

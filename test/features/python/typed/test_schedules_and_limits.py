@@ -112,7 +112,7 @@ def test_limits_of_a_group_and_its_keys(lts, app, note, effects):
 
 def test_a_namespace_applies_to_the_new_calls(lts, app, effects):
     inner = App(Client(namespace="test"), "shop")
-    tick = inner.job("tick")(lambda: effects.append(current_job().job["node_group"]))
+    tick = inner.job("tick")(lambda: effects.append(current_job().group))
     parent = inner.job("parent")(lambda: current_job().run_parts("all", [tick.part("one")]).failed)
     with lts.worker(inner):
         inner.schedules.put(tick.using(task_id="tick", cron="0 0 1 1 *").job())

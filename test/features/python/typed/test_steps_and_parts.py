@@ -67,7 +67,7 @@ def test_arguments_for_another_version_of_a_function_get_no_second_reading(lts, 
     raw = {"node_group": "shop", "type": "take", "payload_json": {"old": 1}}
     as_step = {"node_group": "shop", "workflow": {"steps": [{"name": "a", "job": raw}]}}
     with lts.worker(app):
-        runs = lts.client.submit_many([raw, as_step])
+        runs = lts.client._submit_many([raw, as_step])
         lts.advance("1h")
     assert [take.run(each["instance_id"]).status().state for each in runs] == ["FAILED", "FAILED"]
     assert effects == []
@@ -157,7 +157,7 @@ def test_max_parallel_holds_across_a_deployment(lts, app, effects):
 
 def test_parts_have_their_group_and_their_key(lts, app, note, effects):
     other = App(app.client, "mails")
-    mail = other.job("mail")(lambda: current_job().job["node_group"])
+    mail = other.job("mail")(lambda: current_job().group)
 
     @app.job("fan")
     def fan() -> list[str]:

@@ -15,9 +15,11 @@ from datetime import timedelta
 from typing import Any, NoReturn
 
 from light_task_scheduler import (
-    App, BatchFailed, Client, DoNotRetry, EndedRun, FeedItem, LtsError, PartFailed, RetryLater, Sleep, Stopped, Task,
+    App, BatchFailed, Client, DoNotRetry, EndedRun, FeedItem, LtsError, PartFailed, RetryLater, Sleep, Stopped,
     current_job,
 )
+from light_task_scheduler._task import Task
+from program_operations import Operator
 from program_steps import add_steps_job
 
 kind, mode, options = sys.argv[1], sys.argv[2], json.loads(sys.argv[3])
@@ -26,7 +28,7 @@ CUT_TEXT = "Vielen Dank für alles \ud83d"
 
 def note(event: str, task: Task) -> None:
     with open(options["effects"], "a", encoding="utf-8") as effects:
-        effects.write(f"{event} {task.job['task_id']} {task.attempt}\n")
+        effects.write(f"{event} {task.task_id} {task.attempt}\n")
 
 
 def throw(error: BaseException) -> NoReturn:
@@ -34,7 +36,7 @@ def throw(error: BaseException) -> NoReturn:
 
 
 def hold(task: Task, sleep: Callable[[float], None]) -> str:
-    while not os.path.exists(f"{options['effects']}.{task.job['task_id']}"):
+    while not os.path.exists(f"{options['effects']}.{task.task_id}"):
         note("tick", task)
         sleep(0.1)
     return "released"
@@ -101,9 +103,9 @@ def numbered(do: str, text: str) -> int:
 
 
 def call(task: Task, action: Any) -> str:
-    part = App(client, options["group"]).job("obey")(numbered).part(f"{task.job['task_id']}-part", action["text"], "41")
+    part = App(client, options["group"]).job("obey")(numbered).part(f"{task.task_id}-part", action["text"], "41")
     try:
-        return str(task.run_part(part) + 1)
+        return str(current_job().run_part(part) + 1)
     except PartFailed as error:
         if action["count"] == 1:
             return f"caught {error.part}"
@@ -134,13 +136,13 @@ def period(task: Task, action: Any) -> str:
 
 def waits(task: Task, action: Any) -> str:
     idle_job = App(client, f"{options['group']}-idle").job("obey")(obey)
-    names = [f"{task.job['task_id']}-{number}" for number in range(action["count"])]
+    names = [f"{task.task_id}-{number}" for number in range(action["count"])]
     runs = [idle_job.using(task_id=name).submit("return", str(number)) for number, name in enumerate(names)]
 
     def pause_and_submit(seconds: float) -> None:
         task.sleep(seconds)
         began_at = time.perf_counter()
-        client.submit(node_group=f"{options['group']}-idle", type="echo")
+        client._submit(node_group=f"{options['group']}-idle", type="echo")
         with open(f"{options['effects']}.submits", "a", encoding="utf-8") as submits:
             submits.write(f"{round((time.perf_counter() - began_at) * 1e6)}\n")
 
@@ -227,9 +229,16 @@ actions: dict[str, Callable[[Task, Any], object]] = {
 
 def run(task: Task) -> object:
     note("start", task)
-    result = task.payload.hex() if task.job["type"] == "echo" else actions[task.json()["do"]](task, task.json())
+    result = actions[task.json()["do"]](task, task.json())
     note("done", task)
     return result
+
+
+def echo(payload: bytes) -> str:
+    job: Any = current_job()
+    note("start", job)
+    note("done", job)
+    return payload.hex()
 
 
 async def obey(do: str, text: str | None = None, count: int = 0) -> str:
@@ -295,8 +304,9 @@ async def serve(app: App) -> None:
     add_ruled_jobs(app)
     add_vm_job(app)
     add_steps_job(app, options["effects"], note, is_async=True)
+    app.job("echo", raw_payload=True)(echo)
+    actions.update(Operator(app, options["effects"], note, is_async=True).actions())
     worker = app.worker(threads=options["slots"], lease=options["lease"] / 1000, grace=options["grace"] / 1000)
-    worker.runner("echo")(run)
     stop = asyncio.Event()
     asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, stop.set)
     async with worker:
@@ -307,7 +317,7 @@ def submit(group: str, text: str, task_id: str, **fields: Any) -> None:
     if kind == "app":
         App(client, group).job("obey")(obey).using(task_id=task_id, fields=fields).submit("return", text)
     else:
-        client.submit(node_group=group, task_id=task_id, **returning(text), **fields)
+        client._submit(node_group=group, task_id=task_id, **returning(text), **fields)
 
 
 def submit_names(group: str, names: list[str]) -> Iterator[str]:
@@ -321,9 +331,9 @@ def submit_names(group: str, names: list[str]) -> Iterator[str]:
             yield f"refused {error}"
     try:
         tasks = ("before-cut", CUT_TEXT, "after-cut")
-        client.submit_many({"node_group": group, "task_id": task, **returning("ok")} for task in tasks)
+        client._submit_many({"node_group": group, "task_id": task, **returning("ok")} for task in tasks)
     except BatchFailed as error:
-        yield "many " + ",".join(result.get("reason", "") for result in error.results)
+        yield "many " + ",".join(result.reason for result in error.results)
     for name in names:
         submit(group, name, name)
         submit(f"{group}-idle", name, name)
@@ -337,7 +347,7 @@ def submit_names(group: str, names: list[str]) -> Iterator[str]:
 client = Client(options["address"], access=options.get("access"))
 if mode == "submit":
     try:
-        client.submit(**json.load(sys.stdin.buffer))
+        client._submit(**json.load(sys.stdin.buffer))
     except LtsError as refusal:
         assert not refusal.is_transient, refusal
         print(f"refused {refusal.reason}: {refusal.message}")
@@ -348,14 +358,15 @@ elif mode == "names":
 elif kind == "app":
     asyncio.run(serve(App(client, options["group"])))
 else:
-    settings = {kind: options["slots"], "lease": options["lease"] / 1000, "grace": options["grace"] / 1000}
+    settings: Any = {kind: options["slots"], "lease": options["lease"] / 1000, "grace": options["grace"] / 1000}
     if kind == "threads":
         settings["stop_wait"] = 15
     plain_app = App(client, options["group"])
     add_steps_job(plain_app, options["effects"], note, is_async=False)
     add_ruled_jobs(plain_app)
     add_vm_job(plain_app)
+    plain_app.job("echo", raw_payload=True)(echo)
+    actions.update(Operator(plain_app, options["effects"], note, is_async=False).actions())
     worker = plain_app.worker(**settings)
-    worker.runner("echo")(run)
-    worker.runner("obey")(run)
+    worker._runner("obey")(run)
     worker.run()

@@ -54,8 +54,9 @@ def options_of(step: Any) -> StepOptions:
     return {"retries": step.get("retries", 0), "timeout": f"{step.get('timeout', 0)}ms", "undoes": "undoes" in step}
 
 
-def parts_of(batch: Any) -> list[dict[str, object]]:
-    return [{"name": name, "type": "obey", "payload_json": action} for name, action in batch["parts"].items()]
+def parts_of(batch: Any) -> list[Part[str]]:
+    parts = batch["parts"].items()
+    return [Part({"name": name, "type": "obey", "payload_json": action}, str) for name, action in parts]
 
 
 def part_of(op: Any, group: str) -> Part[str]:
@@ -98,7 +99,7 @@ class PlainScript(Script):
             wait = run.wait_for if kind == "signal" else run.receive
             return wait_output(wait(op["name"], op["names"], op["ms"] / 1000))
         if kind == "part":
-            return [run.run_part(part_of(op, run.job["node_group"]))]
+            return [run.run_part(part_of(op, run.group))]
         if kind == "parts":
             return batch_output(run.run_parts(op["name"], parts_of(op)))
         if kind == "unread":
@@ -143,7 +144,7 @@ class AsyncScript(Script):
             await run.aemit(op["text"])
             return []
         if kind == "part":
-            return [await run.arun_part(part_of(op, run.job["node_group"]))]
+            return [await run.arun_part(part_of(op, run.group))]
         if kind == "parts":
             return batch_output(await run.arun_parts(op["name"], parts_of(op)))
         if kind == "unread":

@@ -29,7 +29,7 @@ class Command(BaseCommand):
             raise CommandError(problem)
         app, worker = build_worker(flags["backend"], _queues_of(flags["queue"] or "default"), **worker_options(flags))
         try:
-            apply_by_flags(app, flags)
+            apply_by_flags([app], flags)
         except (ValueError, LtsError) as error:
             raise CommandError(error) from None
         run_with_logs(worker)
