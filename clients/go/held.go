@@ -88,6 +88,8 @@ func (s *session) begin(task *ltspb.Task, leasedAt time.Time) {
 			end, cause = h.failed(err), err
 		}
 		s.reportFailure(h, end, cause)
+		// An exporter may block, which must not delay the leases of the session.
+		endAttemptSpan(h.span, end)
 	}()
 }
 

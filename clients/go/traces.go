@@ -82,7 +82,11 @@ func startAttemptSpan(ctx context.Context, task *ltspb.Task) (context.Context, t
 		))
 }
 
+// endAttemptSpan does nothing for a span that has ended.
 func endAttemptSpan(span trace.Span, end *ltspb.EndTaskRequest) {
+	if !span.IsRecording() {
+		return
+	}
 	outcome := strings.TrimPrefix(end.Outcome.String(), "ATTEMPT_OUTCOME_")
 	if end.GetEndCause() == ltspb.EndCause_END_CAUSE_TIMED_OUT {
 		outcome = "TIMED_OUT"

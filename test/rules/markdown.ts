@@ -34,7 +34,9 @@ export function prose(text: string): string {
 
 /** Returns the targets of the relative links and pictures in a text. */
 export function linksIn(text: string): string[] {
-  return [...prose(text).matchAll(/\]\(([^)]+)\)/g)]
+  // Code such as `Decode[T](name)` is no link.
+  const withoutCode = prose(text).replaceAll(/(`+).+?\1/g, 'code');
+  return [...withoutCode.matchAll(/\]\(([^)]+)\)/g)]
     .map(([, link = '']) => link)
     .filter((link) => !link.startsWith('http'));
 }

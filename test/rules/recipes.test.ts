@@ -22,7 +22,7 @@ it('the lines for ORMs are the code of the tested applications', () => {
 });
 
 it('the lines for lts_submit are the code of the tested application', () => {
-  const lines = readPage('docs/guides/outbox.md').match(/(?<=`)await tx\.[^`]+/g) ?? [];
+  const lines = readPage('docs/guides/outbox.md').match(/(?<=`)await client\.submit[^`]+/g) ?? [];
   expect(lines).toHaveLength(2);
   for (const line of lines) expect(readPage('test/features/outbox/orms/submit.mts')).toContain(`${line};\n`);
 });

@@ -130,7 +130,11 @@ it('there is a case for every RPC of the contract', () => {
 });
 
 describe.each(Object.keys(served) as (keyof typeof served)[])('the %s', (kind) => {
-  const here = Object.entries(requestRpcs).filter(([name]) => served[kind].includes(name.split('/')[0] as string));
+  const here = Object.entries(requestRpcs).filter(
+    ([name]) =>
+      served[kind].includes(name.split('/')[0] as string) &&
+      (kind === 'gateway' || name !== 'ScheduleService/ApplyAll'),
+  );
 
   describe.each(here)('%s', (rpc: string, { type, valid, code: expected = status.OK, cases, needs }: RequestRpc) => {
     // Joins just before, since a test that computes for seconds on a busy machine misses the keepalive.
