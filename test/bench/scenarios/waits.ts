@@ -55,7 +55,8 @@ async function buildPrograms(folder: string): Promise<Program[]> {
   const goProgram = join(folder, 'program');
   await go('build', '-o', goProgram, join(conformance, 'program.go'));
   const classes = join(folder, 'classes');
-  cpSync(join(packageRoot, 'test/features/java/programs/TestProgram.java'), join(classes, 'TestProgram.java'));
+  for (const file of ['TestProgram.java', 'Operations.java'])
+    cpSync(join(packageRoot, 'test/features/java/programs', file), join(classes, file));
   await compileJava(classes);
   return [
     { name: 'Node.js', transport: 'stream', program: () => [process.execPath, nodeProgram] },

@@ -17,7 +17,8 @@ const classes = join(server.folder, 'classes');
 const hosts = join(server.folder, 'hosts');
 
 beforeAll(async () => {
-  cpSync(join(packageRoot, 'test/features/java/programs/TestProgram.java'), join(classes, 'TestProgram.java'));
+  for (const file of ['TestProgram.java', 'Operations.java'])
+    cpSync(join(packageRoot, 'test/features/java/programs', file), join(classes, file));
   await compileJava(classes);
   await server.start();
 }, buildTimeoutMs);

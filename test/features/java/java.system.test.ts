@@ -121,7 +121,7 @@ it('has options, runs, limits, schedules, steps, parts and dataflow without prot
     'result Receipt[order=A-7, cents=990] 1.0',
     'cancel true false false',
     'failure CANCELLED []',
-    'ends [pay Receipt[order=A-7, cents=990], note CANCELLED]',
+    'ends [pay A-7 Receipt[order=A-7, cents=990], note CANCELLED]',
     'keys [a1, b1, b2] 0.25 holding a1',
     'unlimited [a2]',
     'timeout FAILED [slow]',
@@ -141,6 +141,11 @@ it('has options, runs, limits, schedules, steps, parts and dataflow without prot
     'in-order [after the retry@15]',
     'even 3',
     'backlog [waits@23]',
+    'approvals SUCCEEDED FAILED [n4@0, n4@0, refund@5, ship@35]',
+    'filter 2 true 0 0',
+    'other-type true [n3@65]',
+    'threads [true null, true null, true null]',
+    'errors CANCELLED [SUCCEEDED, FAILED, FAILED] [DoNotRetry<null, StepFailedException<java.io.IOException: bank]',
   ]);
 });
 
@@ -187,20 +192,21 @@ it('has typed jobs, mappers, hooks, traces, batches, namespaces and a context fo
     'no-slots IllegalArgumentException',
     'no-rate IllegalArgumentException',
     `trace 00-${'a'.repeat(32)}-${'b'.repeat(16)}-01`,
-    'same-type SUBMIT_OUTCOME_DUPLICATE_IGNORED',
+    'same-type true',
     'other-type INVALID_ARGUMENT',
     'former {"total":1.10,"at":"2026-01-31T10:00+01:00","note":"<","none":null,"bytes":[1]}',
     'unwritable IllegalArgumentException',
     'codec w[outer, [inner, [w1]]]',
     'batch 1010',
-    'rejected [:false, INVALID_ARGUMENT:false]',
-    'rejected [UNREACHABLE:true, UNREACHABLE:true]',
+    'rejected [0] [INVALID_ARGUMENT:false]',
+    'rejected [] [UNREACHABLE:true, UNREACHABLE:true]',
     'namespace test:typed{node_group=a}',
     'hidden INSTANCE_NOT_FOUND',
     'own true',
     'bad-namespace IllegalArgumentException',
     'apply {a=CREATED}',
     'apply {a=DELETED, b=CREATED}',
+    'wrong-types [3, 4, 5, 6, 7, 8]',
     'unit [a{p=1}Optional[7]]',
     'unit-equal [true, false]',
     'unit-stop CancellationException',
@@ -269,7 +275,7 @@ it('the client fails over, resends safely, declares schedules and names its erro
 it.runIf(sized(false, true))('the client awaits a job that is still in a FailStore', async () => {
   const lonely = await lonelyGateway(join(server.folder, 'lonely'));
   const program = java('StoredJob', `${lonely.grpc},${server.addresses.grpc}`);
-  await program.says('STORED_LOCALLY');
+  await program.says('stored locally: true');
   await lonely.kill();
   program.child.stdin?.write('\n');
   expect(await program.result()).toContain('await DEADLINE_PASSED');
@@ -279,7 +285,7 @@ it('a request id and a provisional id both name the first run', async () => {
   const first = await server.client.submit({ node_group: 'resent', task_id: 't', type: 'mail', request_id: 'order 1' });
   const lonely = await lonelyGateway(join(server.folder, 'resent'));
   const program = java('ResentJob', `${lonely.grpc},${server.addresses.grpc}`);
-  await program.says('STORED_LOCALLY');
+  await program.says('stored locally: true');
   await lonely.kill();
   program.child.stdin?.write('\n');
   expect(await program.result()).toContain(`${first.instance_id}\n${first.instance_id}\ntrue CANCELLED\n`);
@@ -348,7 +354,7 @@ describe('a runner in Java', () => {
   });
 
   it('fails without a retry if a declared result has no JSON', async () => {
-    const end = await stage.run('declared-nan', { do: 'declared-nan' }, retry);
+    const end = await stage.run('declared-nan', {}, { ...retry, type: 'mean' });
     expect(end).toMatch(/^FAILED: the runner has done its work.*result.mean is NaN/);
     expect((await stage.client.get(stage.nameOf('declared-nan'))).attempt).toBe(1);
   });

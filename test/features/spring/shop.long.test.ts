@@ -1,9 +1,14 @@
 // Installs the jars from the packed package, and builds the guide's application with them outside the checkout.
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { execFile } from 'node:child_process';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { promisify } from 'node:util';
+import { gunzipSync } from 'node:zlib';
 import pg from 'pg';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { packageRoot } from '../../../shared/package-root.ts';
@@ -19,6 +24,7 @@ const run = promisify(execFile);
 const folder = mkdtempSync(join(tmpdir(), 'lts-spring-'));
 const repository = `-Dmaven.repo.local=${join(folder, 'repository')}`;
 const [starter = '', properties = '', billing = ''] = blocksOf('docs/guides/spring.md').map(({ text }) => text);
+const errors = blocksOf('docs/guides/spring.md').find(({ text }) => text.includes('Sentry'))?.text ?? '';
 const total = '12345678901234567.10';
 
 beforeAll(async () => {
@@ -40,8 +46,16 @@ async function build(): Promise<string> {
     ['io.projectreactor', 'reactor-core'],
     ['org.postgresql', 'postgresql'],
   ].map(([group, name]) => `<dependency><groupId>${group}</groupId><artifactId>${name}</artifactId></dependency>`);
+  dependencies.push(
+    '<dependency><groupId>io.sentry</groupId><artifactId>sentry</artifactId><version>8.64.0</version></dependency>',
+  );
   cpSync(join(model, 'Shop.java'), join(project, 'src/main/java/shop/Shop.java'));
   writeFileSync(join(project, 'src/main/java/shop/Billing.java'), billing);
+  writeFileSync(
+    join(project, 'src/main/java/shop/Errors.java'),
+    `package shop; import io.sentry.Sentry; import lts.Hook; import org.springframework.context.annotation.*;
+    @Configuration class Errors { ${errors} }`,
+  );
   mkdirSync(join(project, 'src/main/resources'));
   writeFileSync(join(project, 'src/main/resources/application.properties'), properties);
   const pom = readFileSync(join(model, 'pom.xml'), 'utf8').replace('BOOT_VERSION', bootVersion);
@@ -94,6 +108,20 @@ async function expectWarningOfOldRow(shop: Program, sql: pg.Client): Promise<voi
   expect(await ask(shop, 'health 2')).toMatch(/^UP {warning=a job has waited for \d+ s/);
 }
 
+/** Starts an endpoint for Sentry's SDK. Returns its DSN, and the envelopes that it has got. */
+async function sentryEndpoint(): Promise<{ dsn: string; envelopes: string[] }> {
+  const envelopes: string[] = [];
+  const endpoint = createServer((request, response) => {
+    void buffer(request).then((body) => {
+      envelopes.push(gunzipSync(body).toString());
+      return response.end('{}');
+    });
+  });
+  await once(endpoint.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void endpoint.close());
+  return { dsn: `http://key@127.0.0.1:${(endpoint.address() as AddressInfo).port}/1`, envelopes };
+}
+
 it('the jars have sources, Javadoc and the fields that Maven Central requires', () => {
   const version = /<version>(.*)</.exec(starter)?.[1] ?? '';
   const installed = (module: string, ending: string): string => {
@@ -110,17 +138,23 @@ it('the jars have sources, Javadoc and the fields that Maven Central requires', 
 it('each order is charged once across a deployment and a killed tracker', async () => {
   const jar = await build();
   const { server, sql, start, relay } = await stage(jar);
-  const old = start('lts.worker.grace=0', 'settle.cron=0 0 0 29 2 *');
+  const { dsn, envelopes } = await sentryEndpoint();
+  const old = start(`dsn=${dsn}`, 'lts.worker.grace=0', 'settle.cron=0 0 0 29 2 *');
   const trace = await ask(old, 'place 1');
   expect(trace).toMatch(/^\w{32}$/);
   await expectWarningOfOldRow(old, sql);
   relay();
   await old.says('result charged 1.');
-  expect(old.output).toContain(`attempt {"id":1,"total":${total},"placed_at":"1970-01-01T00:00:00Z"} in ${trace}`);
+  expect(old.output).toContain(
+    `attempt {"id":1,"total":${total},"placed_at":"1970-01-01T00:00:00Z"} in ${trace} for {tenant=acme}`,
+  );
   expect([await ask(old, 'count 0'), await ask(old, 'health 0')]).toEqual(['1', 'UP {}']);
   await ask(old, 'abort 99');
+  await expect(server.client.run({ node_group: 'shop', task_id: 'faulty', type: 'faulty' })).rejects.toThrow('XXX');
+  const event = await eventually(() => envelopes.find((envelope) => envelope.includes('"exception"')));
+  expect(event).toMatch(/"type":"ArithmeticException","value":"no rate for XXX".*"module":"shop.Shop\$Faulty"/);
 
-  // While the test has the lock, runners wait in JDBC, which ignores interrupts.
+  // While the test has the lock, runners wait in JDBC.
   await sql.query(`create function hold() returns trigger language plpgsql as
       'begin perform pg_advisory_xact_lock_shared(1); return new; end';
     create trigger hold before update on invoice for each row when (old.paid is null) execute function hold()`);
@@ -131,7 +165,9 @@ it('each order is charged once across a deployment and a killed tracker', async 
   };
   await holdOrders(old, 2);
   old.child.kill('SIGTERM');
-  await old.says('runner interrupted');
+  await old.exited;
+  // Neither the sleep nor the shutdown is an error.
+  expect(envelopes.filter((envelope) => envelope.includes('"exception"'))).toEqual([event]);
   await sql.query('select pg_advisory_unlock(1)');
   const next = start('lts.revision=2', 'settle.cron=*/2 * * * * *', 'lts.worker.lease=10m');
   const count = async (condition: string): Promise<number | null> =>
@@ -146,8 +182,8 @@ it('each order is charged once across a deployment and a killed tracker', async 
   await server.launch();
   await eventually(async () => (await count(`settled and paid = ${total}`)) === 26);
   await eventually(() => new Set((old.output + next.output).match(/^result charged \d+\./gm)).size === 26);
-  expect((old.output + next.output).match(/^attempt {/gm)).toHaveLength(26);
-  await old.exited;
+  // The shutdown has rolled back eight attempts.
+  expect((old.output + next.output).match(/^attempt {/gm)).toHaveLength(26 + 8);
 
   await expect(start('spring.profiles.active=reactive').result()).rejects.toThrow('is reactive');
 });

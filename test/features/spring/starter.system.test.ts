@@ -19,7 +19,7 @@ const classes = join(server.folder, 'classes');
 
 beforeAll(async () => {
   cpSync(join(packageRoot, 'test/features/spring/programs'), classes, { recursive: true });
-  for (const file of ['TestProgram.java', 'StepScript.java'])
+  for (const file of ['TestProgram.java', 'StepScript.java', 'Operations.java'])
     cpSync(join(packageRoot, 'test/features/java/programs', file), join(classes, file));
   for (const { file, text } of blocksOf('docs/guides/coming-from.md'))
     if (file?.endsWith('.java')) writeFileSync(join(classes, file), text);
@@ -165,6 +165,11 @@ it('refuses at the start what cannot work', async () => {
     ['follows as a @Bean', 'TwoConstants'],
     ['started', 'Settled'],
     ['keep only one of them a bean', 'TwoBeans'],
+    ['takes a java.time.LocalDate, but Starts$OtherPayload.BOOK has the payload java.lang.Long', 'OtherPayload'],
+    ['has the result java.util.List<java.lang.Long>', 'OtherResult'],
+    ['returns void', 'NoResult'],
+    ['names the type Plain, but its @LtsRunner names plain', 'OtherCase'],
+    ['set shards = true', 'NoShards'],
     ['lacks @LtsRunner', 'NoRunner'],
     ['lts.gateway is missing', 'Plain', '--lts.gateway='],
     ['lts.group is missing', 'Plain', '--lts.group='],
@@ -252,7 +257,7 @@ it('fires schedules whose type or task id is any text', async () => {
   expect(await start()).toBe('started');
 });
 
-it('gives a schedule the rules of the constant JobType of its runner, unless it sets them', async () => {
+it('gives a schedule the options of the constant JobType of its runner, unless it sets them', async () => {
   const start = starts('ruled');
   const started = start('Sweeper', '--stay');
   for (const [task_id, result] of Object.entries({ sweep: '1 retries, 3600000 ms', zero: '0 retries, 0 ms' })) {
@@ -263,6 +268,15 @@ it('gives a schedule the rules of the constant JobType of its runner, unless it 
     expect(await Promise.race([fired, started])).toBe(result);
   }
   expect(await start()).toBe('started');
+
+  await server.client.calendars.put({ name: 'open-days', rules: [{ days: ['SAT-SUN'] }] });
+  expect(await start('Closing')).toBe('started');
+  const jobOf = async (task_id: string): Promise<unknown> =>
+    (await server.client.schedules.get({ node_group: 'ruled', task_id })).job;
+  const shared = { title: 'Close', submit_node_group: 'books', calendar: { name: 'open-days' } };
+  const daily = { priority: 5, limit_key: 'acme', data_period: { unit: 'PERIOD_UNIT_DAY' } };
+  expect(await jobOf('close')).toMatchObject({ ...shared, ...daily });
+  expect(await jobOf('urgent')).toMatchObject({ ...shared, priority: 1, time_zone: 'UTC' });
 });
 
 it("gives schedules Spring's times, and deletes only those that their owner has dropped", async () => {

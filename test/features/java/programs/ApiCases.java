@@ -10,18 +10,18 @@ public class ApiCases {
 
   static final Duration PATIENT = Duration.ofMinutes(3);
   static final Instant START = Instant.parse("2030-01-01T00:00:00Z");
-  static final JobType<String> NOTE = JobType.of("api", "note", String.class);
-  static final JobType<Void> FLAKY = JobType.of("api", "flaky", Void.class).retries(3).backoff(minutes(1), minutes(3));
-  static final JobType<String> PAY = JobType.of("api", "pay", String.class);
-  static final JobType<String> HOLD = JobType.of("api", "hold", String.class).key(name -> name.substring(0, 1));
-  static final JobType<String> NAP = JobType.of("api", "nap", String.class);
-  static final JobType<Void> FIND = JobType.of("api", "find", Void.class);
-  static final JobType<UUID> LOAD = JobType.of("api", "load", UUID.class).retries(1).retryDelay(minutes(5));
-  static final JobType<UUID> BANK = JobType.of("api", "bank", UUID.class).key("bank");
-  static final JobType<Receipt[]> SUM = JobType.of("api", "sum", Receipt[].class);
-  static final JobType<Integer> FAN = JobType.of("api", "fan", Integer.class);
-  static final JobType<Integer> SQUARE = JobType.of("api", "square", Integer.class).retries(1).retryDelay(minutes(1));
-  static final JobType<Boolean> FLOW = JobType.of("api", "flow", Boolean.class);
+  static final JobType<String, Void> NOTE = JobType.of("api", "note", String.class);
+  static final JobType<Void, Void> FLAKY = JobType.of("api", "flaky", Void.class).retries(3).backoff(minutes(1), minutes(3));
+  static final JobType<String, Receipt> PAY = JobType.of("api", "pay", String.class).returns(Receipt.class);
+  static final JobType<String, Void> HOLD = JobType.of("api", "hold", String.class).key(name -> name.substring(0, 1));
+  static final JobType<String, Void> NAP = JobType.of("api", "nap", String.class);
+  static final JobType<Void, Map<String, List<UUID>>> FIND = JobType.of("api", "find", Void.class).returns(new ResultType<Map<String, List<UUID>>>() {});
+  static final JobType<UUID, Receipt> LOAD = JobType.of("api", "load", UUID.class).returns(Receipt.class).retries(1).retryDelay(minutes(5));
+  static final JobType<UUID, Void> BANK = JobType.of("api", "bank", UUID.class).key("bank");
+  static final JobType<Receipt[], String> SUM = JobType.of("api", "sum", Receipt[].class).returns(String.class);
+  static final JobType<Integer, List<Integer>> FAN = JobType.of("api", "fan", Integer.class).returns(new ResultType<List<Integer>>() {});
+  static final JobType<Integer, Integer> SQUARE = JobType.of("api", "square", Integer.class).returns(Integer.class).retries(1).retryDelay(minutes(1));
+  static final JobType<Boolean, Long> FLOW = JobType.of("api", "flow", Boolean.class).returns(Long.class);
 
   static final Queue<String> effects = new ConcurrentLinkedQueue<>();
   static final Semaphore releases = new Semaphore(0);
@@ -33,7 +33,7 @@ public class ApiCases {
       lts = server;
       client = server.client();
       for (var play : List.<Callable<?>>of(ApiCases::options, ApiCases::runs, ApiCases::limits, ApiCases::schedules, ApiCases::overlaps,
-          ApiCases::pieces, ApiCases::furtherLimits)) {
+          ApiCases::pieces, ApiCases::furtherLimits, ApiCases::waits, ApiCases::attempts)) {
         lts.reset(START, null);
         try (var worker = worker().start()) {
           play.call();
@@ -95,14 +95,14 @@ public class ApiCases {
 
   static Object runs() {
     var ends = new ConcurrentLinkedQueue<String>();
-    try (var receiver = client.listen("web", end -> ends.add(end.type() + " " + (end.is(PAY) ? end.result(Receipt.class) : end.state())))) {
+    try (var receiver = client.listen("web", end -> ends.add(end.type() + " " + (end.is(PAY) ? end.payload(PAY) + " " + end.result(PAY) : end.state())))) {
       var id = submit(PAY.job("A-7").feedbackTo("web")).id();
       var waiting = submit(NOTE.job("never").taskId("close").delay(Duration.ofDays(3)).feedbackTo("web"));
       var again = submit(NOTE.job("never").taskId("close").delay(Duration.ofDays(3)));
       print("duplicate", waiting.isDuplicate(), again.isDuplicate(), again.id().equals(waiting.id()), waiting.info().dueAt());
       lts.settle();
       client.run(id).signal("paid", new Receipt("A-7", 990));
-      print("result", client.run(id).result(Receipt.class, PATIENT), client.run(id).info().progress());
+      print("result", client.run(id).as(PAY).result(PATIENT), client.run(id).info().progress());
       lts.settle();
       print("cancel", client.runOfTask("api", "close").get().cancel(), waiting.cancel(), client.runOfTask("api", "none").isPresent());
       lts.advance(Duration.ofDays(4));
@@ -214,15 +214,81 @@ public class ApiCases {
     lts.settle();
     submit(NewJob.workflow("api", NOTE.step("last", "went on").after("broken"), SUM.step("broken", new Receipt[0]).optional()));
     lts.advance(minutes(10));
-    print("workflow", workflow.result(String.class, PATIENT), handled.state(), takeEffects());
+    print("workflow", workflow.result(PATIENT), handled.state(), takeEffects());
     var fan = submit(FAN.job(4));
     lts.advance(minutes(1));
-    print("parts", Arrays.toString(fan.result(int[].class, PATIENT)), fan.info().parts(), new TreeSet<>(takeEffects()));
+    print("parts", fan.result(PATIENT), fan.info().parts(), new TreeSet<>(takeEffects()));
     var failed = submit(FAN.job(5));
     lts.advance(minutes(1));
     print("failed-part", failed.state(), failed.info().message());
     takeEffects();
-    return print("dataflow", submit(FLOW.job(true)).result(Long.class, PATIENT), takeEffects());
+    return print("dataflow", submit(FLOW.job(true)).result(PATIENT), takeEffects());
+  }
+
+  static Object waits() {
+    var day = Duration.ofDays(1);
+    var workflow = NewJob.workflow("api",
+        SQUARE.step("price", 4),
+        JobStep.approval("review", day, "Ship it?").when("price", StepCondition.above("", 10)),
+        NOTE.step("cheap", "cheap").when("price", StepCondition.below("", 10)),
+        JobStep.waitFor("paid", minutes(30), "paid").succeedOnTimeout().after("review"),
+        NOTE.step("ship", "ship").after("cheap", "paid").any(),
+        NOTE.step("refund", "refund").onAnyFailure().undoes());
+    var approved = submit(workflow);
+    var rejected = submit(workflow);
+    lts.advance(minutes(5));
+    approved.approve("review", "fine");
+    rejected.reject("review", "fraud");
+    lts.advance(minutes(60));
+    print("approvals", approved.state(), rejected.state(), takeEffects());
+    var all = client.runs("api");
+    var failed = all.states(JobState.FAILED).since(START.plus(minutes(5)));
+    print("filter", all.list().count(), failed.list().map(ListedRun::run).toList().equals(List.of(rejected)),
+        failed.before(START.plus(minutes(5)).plusMillis(1)).text("no such text").list().count(), all.before(START).list().count());
+    try {
+      client.run(submit(SQUARE.job(3)).id()).as(FLOW).result(PATIENT);
+    } catch (IllegalArgumentException error) {
+      print("other-type", error.getMessage().endsWith("has the type square, not flow"), takeEffects());
+    }
+    return null;
+  }
+
+  static Object attempts() throws InterruptedException {
+    var tenant = new InheritableThreadLocal<String>();
+    var act = JobType.of("hooked", "act", String.class).retries(1).retryDelay(minutes(1));
+    var pay = JobType.of("hooked", "pay", Void.class);
+    new Worker(client, "hooked").slots(1)
+        .around(Hook.onError((job, error) -> {
+          effects.add(error.getClass().getSimpleName() + "<" + error.getCause());
+          throw new IllegalStateException("the reporter is down");
+        }))
+        .voidRunner(act, (action, job) -> {
+          if (action.equals("tenant")) effects.add(Thread.currentThread().isVirtual() + " " + tenant.get());
+          tenant.set("acme");
+          if (action.equals("sleep") && job.attempt() == 1) throw new Sleep(minutes(1));
+          if (action.equals("refuse")) throw new DoNotRetry("never");
+          if (action.equals("hold")) {
+            releases.release();
+            Thread.sleep(PATIENT);
+          }
+        })
+        .durableVoidRunner(pay, (none, job) -> {
+          job.sleep("nap", minutes(1));
+          job.step("pay", new StepOptions().retries(0), key -> {
+            throw new java.io.IOException("bank");
+          });
+        })
+        .start();
+    client.submitMany(Collections.nCopies(3, act.job("tenant")));
+    lts.settle();
+    print("threads", takeEffects());
+    releases.drainPermits();
+    var held = submit(act.job("hold"));
+    releases.acquire();
+    held.cancel();
+    var runs = client.submitMany(List.of(act.job("sleep"), act.job("refuse"), pay.job()));
+    lts.advance(minutes(5));
+    return print("errors", held.state(), runs.stream().map(Run::state).toList(), takeEffects());
   }
 
   /** Processes five items in batches of two. Unless {@code marks}, they stay open. */
@@ -235,8 +301,8 @@ public class ApiCases {
     }).key(item -> item).run(job);
   }
 
-  static Run submit(NewJob job) {
-    return client.run(client.submit(job));
+  static <R> Run<R> submit(NewJob<R> job) {
+    return client.submit(job);
   }
 
   static void note(String text, JobContext job) {

@@ -16,15 +16,15 @@ public class ClientCases {
       } catch (LtsException error) {
         var again = later.instanceId(error.instanceId());
         print("down", () -> error.reason() + " " + error.isTransient());
-        print("resend", () -> client.submit(again).getInstanceId().equals(client.submit(again).getInstanceId()));
+        print("resend", () -> client.submit(again).id().equals(client.submit(again).id()));
         print("limit", () -> jobOf(client, error.instanceId()).getExecutionTimeout());
-        print("timeout", () -> client.run(error.instanceId()).result(String.class, Duration.ofMillis(300)));
-        print("duplicate", () -> client.run(client.submit(later)).isDuplicate());
+        print("timeout", () -> client.run(error.instanceId()).result(Duration.ofMillis(300)));
+        print("duplicate", () -> client.submit(later).isDuplicate());
         Thread.currentThread().interrupt();
-        print("interrupt", () -> client.run(error.instanceId()).result(String.class, patient));
+        print("interrupt", () -> client.run(error.instanceId()).result(patient));
         print("flag", Thread::interrupted);
         client.runOfTask("cases", "later").orElseThrow().cancel();
-        print("cancelled", () -> client.run(error.instanceId()).result(String.class, patient));
+        print("cancelled", () -> client.run(error.instanceId()).result(patient));
       }
       print("refused", () -> client.submit(NewJob.of("no group", "t")));
       print("large", () -> client.submit(job.payload(new byte[20 << 20])));
@@ -33,21 +33,21 @@ public class ClientCases {
         var nightly = job.taskId("nightly").cron("0 " + hour + " * * *", ZoneOffset.UTC);
         print("schedule", () -> client.schedules("cases").apply(List.of(nightly), "app", hour));
       }
-      print("unknown", () -> client.run(NewJob.newId()).result(String.class, patient));
-      var broadcast = client.submit(job.broadcastEveryIndex()).getInstanceId();
+      print("unknown", () -> client.run(NewJob.newId()).result(patient));
+      var broadcast = client.submit(job.broadcastEveryIndex()).id();
       print("every-index", () -> jobOf(client, broadcast).getSharding().getEveryIndex());
       print("poll", () -> {
         new Worker(client, "no group").runner(JobType.of("t", Void.class), (none, each) -> null).run();
         return "returned";
       });
-      new Worker(client, "cases").runner(JobType.of("default", Void.class), (none, each) -> each.params()).start();
+      new Worker(client, "cases").runner(JobType.of("default", Void.class).returns(Object.class), (none, each) -> each.params()).start();
       print("started", () -> resultOf(client, NewJob.of("cases", "").param("a", "b")));
     }
   }
 
   /** Runs a job, and returns its result as it is stored. */
-  static String resultOf(Client client, NewJob job) {
-    var run = client.run(client.submit(job));
+  static String resultOf(Client client, NewJob<?> job) {
+    var run = client.submit(job);
     run.await(Duration.ofMinutes(3));
     return run.info().message();
   }

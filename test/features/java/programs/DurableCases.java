@@ -4,8 +4,6 @@ import java.util.*;
 import java.util.concurrent.*;
 import java.util.concurrent.atomic.AtomicBoolean;
 import lts.*;
-import lts.proto.JobServiceGrpc;
-import lts.proto.RetryJobsRequest;
 
 /** Runs durable runners on a test server, and prints for each its end and its effects. */
 public class DurableCases {
@@ -17,8 +15,8 @@ public class DurableCases {
 
   static final Duration WEEK = Duration.ofDays(7);
   static final StepOptions ONCE = new StepOptions().retries(0);
-  static final JobType<String> DURABLE = JobType.of("durable", "durable", String.class);
-  static final JobType<String> PLAIN = JobType.of("durable", "plain", String.class);
+  static final JobType<String, Object> DURABLE = JobType.of("durable", "durable", String.class).returns(Object.class);
+  static final JobType<String, Object> PLAIN = JobType.of("durable", "plain", String.class).returns(Object.class);
   static final Map<String, Code> codes = new ConcurrentHashMap<>();
   static final Queue<String> effects = new ConcurrentLinkedQueue<>();
   static final ExecutorService pool = Executors.newCachedThreadPool();
@@ -124,7 +122,7 @@ public class DurableCases {
   }
 
   static void hungStep() throws InterruptedException {
-    var type = JobType.of("impatient", "charge", String.class).retries(1);
+    var type = JobType.of("impatient", "charge", String.class).returns(Object.class).retries(1);
     var bank = new CompletableFuture<String>();
     var returned = new CountDownLatch(1);
     try (var worker = new Worker(lts.client(), "impatient").stopWait(Duration.ofMillis(200))) {
@@ -136,7 +134,7 @@ public class DurableCases {
         }
       }).start();
       try {
-        lts.client().run(lts.client().submit(type.job(""))).result(String.class, Duration.ofMinutes(3));
+        lts.client().submit(type.job("")).result(Duration.ofMinutes(3));
       } catch (JobFailedException failure) {
         bank.complete("paid");
         returned.await();
@@ -190,7 +188,7 @@ public class DurableCases {
       while (thread.isAlive() && thread.getState() != Thread.State.TIMED_WAITING) Thread.onSpinWait();
       return job.step("old", String.class, key -> "repeated") + " " + branch.get();
     });
-    report("replay-order", lts.client().run(lts.client().submit(DURABLE.retries(1).job("replay-order"))));
+    report("replay-order", lts.client().submit(DURABLE.retries(1).job("replay-order")));
   }
 
   static void mistakes() {
@@ -206,7 +204,7 @@ public class DurableCases {
       }
     });
     codes.put("not-durable", DurableCases::sleep);
-    report("not-durable", lts.client().run(lts.client().submit(PLAIN.job("not-durable"))));
+    report("not-durable", lts.client().submit(PLAIN.job("not-durable")));
   }
 
   static void parts() {
@@ -218,16 +216,14 @@ public class DurableCases {
       if (isBroken.getAndSet(false)) throw new DoNotRetry("no stock");
       return true;
     });
-    play("durable-part", job -> job.runParts("naps", List.of(DURABLE.part("nap", "sleeper"))).results(String.class));
+    play("durable-part", job -> job.runParts("naps", List.of(DURABLE.part("nap", "sleeper"))).results(Object.class));
     var run = start("failed-part", job -> {
       job.step("charge", key -> effects.add("charge"));
       job.runParts("orders (EU)", List.of(PLAIN.part("mail", "mail"), PLAIN.part("ship", "ship")), 1).requireSuccess();
       return job.step("close", String.class, key -> "closed");
     });
     report("failed-part", run);
-    var retry = RetryJobsRequest.newBuilder().setNodeGroup("durable").setInstanceId(run.id()).setOnlyFailed(true);
-    lts.client().call(JobServiceGrpc.getRetryJobsMethod(), retry.build());
-    report("repaired-part", lts.client().runOfTask("durable", "failed-part").orElseThrow());
+    report("repaired-part", run.retry());
     codes.put("slow-mail", job -> sleep(job) + effects.add("mail"));
     var broken = java.util.stream.Stream.of("first", "").map(name -> DURABLE.part(name, "slow-mail"));
     play("broken-source", job -> refunding(job, () -> job.runParts("mails", broken, 1)));
@@ -254,16 +250,16 @@ public class DurableCases {
     }
   }
 
-  static Run start(String name, Code code) {
+  static Run<?> start(String name, Code code) {
     codes.put(name, code);
-    return lts.client().run(lts.client().submit(DURABLE.job(name).taskId(name)));
+    return lts.client().submit(DURABLE.job(name).taskId(name));
   }
 
   static void play(String name, Code code) {
     report(name, start(name, code));
   }
 
-  static void report(String name, Run run) {
+  static void report(String name, Run<?> run) {
     lts.advance(WEEK.plusDays(1));
     var info = run.info();
     System.out.println("> " + name + " " + info.state() + " " + effects + " " + info.message().lines().findFirst().orElse(""));

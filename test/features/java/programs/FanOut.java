@@ -1,6 +1,7 @@
 import java.nio.file.*;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import lts.*;
 
@@ -10,19 +11,21 @@ public class FanOut {
 
   record Piece(int number, String gate) {}
 
-  static final JobType<Integer> TREE = JobType.of("tree", Integer.class);
-  static final JobType<Integer> LEAF = JobType.of("leaf", Integer.class);
+  static final JobType<Integer, Integer> TREE = JobType.of("tree", Integer.class).returns(Integer.class);
+  static final JobType<Integer, Integer> LEAF = JobType.of("leaf", Integer.class).returns(Integer.class);
+  /** Number of the threads that wait for parts. */
+  static final AtomicInteger waiting = new AtomicInteger();
 
   public static void main(String[] args) {
     try (var client = new Client(args[0])) {
       new Worker(client, args[1]).slots(Integer.parseInt(args[2])).lease(Duration.ofSeconds(20)).grace(Duration.ofMinutes(3)).shards()
-          .runner(JobType.of("map", Plan.class), FanOut::map)
-          .runner(JobType.of("piece", Piece.class), (piece, job) -> work(piece, Path.of(args[3])))
-          .runner(JobType.of("map-once", Plan.class), (plan, job) -> job.attempt() == 1 ? map(plan, job) : 0)
+          .runner(JobType.of("map", Plan.class).returns(Integer.class), FanOut::map)
+          .runner(JobType.of("piece", Piece.class).returns(Integer.class), (piece, job) -> work(piece, Path.of(args[3])))
+          .runner(JobType.of("map-once", Plan.class).returns(Integer.class), (plan, job) -> job.attempt() == 1 ? map(plan, job) : 0)
           .runner(TREE, (depth, job) -> sum(job, depth == 0 ? LEAF : TREE, depth - 1))
-          .runner(JobType.of("root", Void.class), (none, job) -> sum(job, LEAF, 0))
+          .runner(JobType.of("root", Void.class).returns(Integer.class), (none, job) -> sum(job, LEAF, 0))
           .runner(LEAF, (none, job) -> {
-            System.out.println("threads " + Thread.getAllStackTraces().keySet().stream().filter(FanOut::waitsForParts).count());
+            System.out.println("threads " + waiting.get());
             return 1;
           })
           .runner(JobType.of("send", String.class), (id, job) -> {
@@ -35,7 +38,7 @@ public class FanOut {
   }
 
   static int map(Plan plan, JobContext job) {
-    var plain = JobType.of(plan.group == null ? "" : plan.group, "piece", Piece.class);
+    var plain = JobType.of(plan.group == null ? "" : plan.group, "piece", Piece.class).returns(Integer.class);
     var type = plan.hasKeys ? plain.key(piece -> "customer") : plain;
     var parts = IntStream.rangeClosed(1, plan.count).mapToObj(n -> type.part("piece " + n, new Piece(n, plan.gate))).toList();
     var ended = plan.maxParallel > 0 ? job.runParts("pieces", parts, plan.maxParallel) : job.runParts("pieces", parts);
@@ -54,12 +57,13 @@ public class FanOut {
     return piece.number;
   }
 
-  static int sum(JobContext job, JobType<Integer> type, int payload) {
+  static int sum(JobContext job, JobType<Integer, Integer> type, int payload) {
     var parts = List.of(type.part("left", payload), type.part("right", payload));
-    return job.runParts("halves", parts).results(Integer.class).stream().mapToInt(n -> n).sum();
-  }
-
-  static boolean waitsForParts(Thread thread) {
-    return List.of(thread.getStackTrace()).stream().anyMatch(frame -> frame.getMethodName().equals("runParts"));
+    waiting.incrementAndGet();
+    try {
+      return job.runParts("halves", parts).results(Integer.class).stream().mapToInt(n -> n).sum();
+    } finally {
+      waiting.decrementAndGet();
+    }
   }
 }

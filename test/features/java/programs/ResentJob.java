@@ -7,12 +7,12 @@ public class ResentJob {
   public static void main(String[] args) throws Exception {
     try (var client = new Client(args[0]).withTimeout(Duration.ofMinutes(2))) {
       var provisional = client.submit(NewJob.of("resent", "mail").requestId("order 1"));
-      System.out.println(provisional.getOutcome());
+      System.out.println("stored locally: " + provisional.isStoredLocally());
       System.in.read();
-      System.out.println(client.run(provisional).info().id());
+      System.out.println(provisional.info().id());
       var first = client.runOfRequest("resent", "order 1").orElseThrow();
       System.out.println(first.id());
-      System.out.println(client.run(provisional).cancel() + " " + first.state());
+      System.out.println(provisional.cancel() + " " + first.state());
     }
   }
 }

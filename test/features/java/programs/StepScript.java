@@ -8,7 +8,7 @@ import java.util.stream.Collectors;
 import lts.*;
 
 /** TestProgram with the job type `steps`, which conformance/step-script.ts specifies. */
-public record StepScript(JobContext job, List<EndedParts> kept) {
+public record StepScript(JobContext job, List<EndedParts<?>> kept) {
   record Script(List<Operation> script) {}
 
   static class Operation {
@@ -32,7 +32,7 @@ public record StepScript(JobContext job, List<EndedParts> kept) {
   }
 
   public static void main(String[] args) throws IOException {
-    TestProgram.moreRunners = worker -> worker.durableRunner(JobType.of("steps", Script.class), StepScript::run);
+    TestProgram.moreRunners = worker -> worker.durableRunner(JobType.of("steps", Script.class).returns(Object.class), StepScript::run);
     TestProgram.main(args);
   }
 
@@ -66,7 +66,7 @@ public record StepScript(JobContext job, List<EndedParts> kept) {
           case "step" -> List.of(step(operation));
           case "signal" -> outputOf(job.waitFor(operation.name, length, operation.names));
           case "message" -> outputOf(job.receive(operation.name, length, operation.names));
-          case "part" -> List.of(job.runPart(TestProgram.partDoing(operation.name, operation.text), String.class));
+          case "part" -> List.of(job.runPart(TestProgram.partDoing(operation.name, operation.text, String.class)));
           case "emit" -> {
             var emitter = job.emitter();
             java.util.concurrent.CompletableFuture.runAsync(() -> emitter.accept(operation.text)).join();
@@ -103,7 +103,7 @@ public record StepScript(JobContext job, List<EndedParts> kept) {
     return branches.stream().flatMap(branch -> branch.join().stream()).toList();
   }
 
-  EndedParts runBatch(Operation operation) {
+  EndedParts<?> runBatch(Operation operation) {
     var type = JobType.of("obey", Object.class);
     return job.runParts(operation.name, operation.parts.entrySet().stream().map(part -> type.part(part.getKey(), part.getValue())));
   }

@@ -6,10 +6,10 @@ import lts.*;
 public class StoredJob {
   public static void main(String[] args) throws IOException {
     try (var client = new Client(args[0]).withTimeout(Duration.ofMinutes(3))) {
-      var result = client.submit(NewJob.of("stored", "waits"));
-      System.out.println(result.getOutcome());
+      var run = client.submit(NewJob.of("stored", "waits"));
+      System.out.println("stored locally: " + run.isStoredLocally());
       System.in.read();
-      ClientCases.print("await", () -> client.run(result).result(String.class, Duration.ofSeconds(3)));
+      ClientCases.print("await", () -> run.result(Duration.ofSeconds(3)));
     }
   }
 }

@@ -36,13 +36,11 @@ public class TestProgram {
   static final String CUT_TEXT = "Vielen Dank für alles 👍".substring(0, 23);
   static final Duration PATIENT = Duration.ofMinutes(3);
   static final ExecutorService pool = Executors.newCachedThreadPool();
-  static final java.util.function.Consumer<lts.proto.Job.Builder> AT_MOST_ONCE =
-      fields -> fields.setOnWorkerLoss(lts.proto.OnWorkerLoss.ON_WORKER_LOSS_FAIL);
-  static final JobType<Action> RETRIED = JobType.of("retried", Action.class).retries(2).retryDelay(Duration.ofMillis(1))
-      .executionTimeout(Duration.ofHours(1)).with(job -> job.with(fields -> fields.setMaxLost(5)));
-  static final JobType<Action> ONCE = JobType.of("once", Action.class).key(action -> "acme").with(job -> job.with(AT_MOST_ONCE));
-  static final JobType<Action> LIMITED = JobType.of("limited", Action.class).maxRunning(1).startsPerSecond(50);
-  static final JobType<Action> VM = JobType.of("vm", Action.class);
+  static final JobType<Action, Object> RETRIED = JobType.of("retried", Action.class).returns(Object.class).retries(2).retryDelay(Duration.ofMillis(1))
+      .executionTimeout(Duration.ofHours(1)).with(job -> job.maxLost(5));
+  static final JobType<Action, Object> ONCE = JobType.of("once", Action.class).returns(Object.class).key(action -> "acme").with(NewJob::atMostOnce);
+  static final JobType<Action, Object> LIMITED = JobType.of("limited", Action.class).returns(Object.class).maxRunning(1).startsPerSecond(50);
+  static final JobType<Action, Object> VM = JobType.of("vm", Action.class).returns(Object.class);
   static Options options;
   static Client workerClient;
   /** Adds the runners of a program that extends this one. */
@@ -69,12 +67,15 @@ public class TestProgram {
           .grace(Duration.ofMillis(options.grace))
           .stopWait(Duration.ofSeconds(10))
           .shards()
-          .runner(JobType.of("echo", Void.class), (none, job) -> done(note("start", job), HexFormat.of().formatHex(job.payload())))
-          .runner(JobType.of("obey", Void.class), (none, job) -> obey(note("start", job), job.json(Action.class)))
-          .runner(JobType.of(options.group, "count", Action.class), (action, job) -> done(note("start", job), "counted"))
+          .runner(JobType.of("echo", Void.class).returns(Object.class), (none, job) -> done(note("start", job), HexFormat.of().formatHex(job.payload())))
+          .runner(JobType.of("obey", Void.class).returns(Object.class), (none, job) -> obey(note("start", job), job.json(Action.class)))
+          .runner(JobType.of(options.group, "count", Action.class).returns(Object.class), (action, job) -> done(note("start", job), "counted"))
           .runner(RETRIED, (action, job) -> obey(note("start", job), action))
           .runner(ONCE, (action, job) -> obey(note("start", job), action))
           .runner(LIMITED, (action, job) -> obey(note("start", job), action))
+          .runner(JobType.of("mean", Void.class).returns(Map.class), (none, job) -> Map.of("mean", Double.NaN))
+          .runner(Operations.BILL, Operations::bill)
+          .durableRunner(Operations.INBOX, Operations::inbox)
           .durableRunner(VM, TestProgram::provision)
           .onCancel(VM, TestProgram::cleanUp)
           .onFailure(VM, true, TestProgram::cleanUp)
@@ -92,7 +93,7 @@ public class TestProgram {
     }
   }
 
-  static NewJob returning(String group, String text) {
+  static NewJob<String> returning(String group, String text) {
     return NewJob.of(group, "obey").json(Map.of("do", "return", "text", text));
   }
 
@@ -111,7 +112,7 @@ public class TestProgram {
     try {
       client.submitMany(Stream.of("before-cut", CUT_TEXT, "after-cut").map(job::taskId).toList());
     } catch (BatchFailedException error) {
-      report.add("many " + String.join(",", error.results().stream().map(result -> result.getReason()).toList()));
+      report.add("many " + String.join(",", IntStream.range(0, 3).mapToObj(at -> reasonAt(error, at)).toList()));
     }
     var idle = options.group + "-idle";
     for (var name : names)
@@ -124,6 +125,10 @@ public class TestProgram {
     Files.write(Path.of(options.effects + ".report"), report);
   }
 
+  static String reasonAt(BatchFailedException error, int at) {
+    return error.runs().containsKey(at) ? "" : error.errors().get(at).reason();
+  }
+
   static Object obey(JobContext job, Action action) throws Exception {
     return switch (action.name) {
       case "return" -> done(job, action.text);
@@ -133,7 +138,7 @@ public class TestProgram {
       case "block" -> block(job);
       case "fail" -> throw new DoNotRetry(action.text);
       case "later" -> {
-        if (job.task().getAttempt() == 1) throw new RetryLater(Duration.ofMillis(1), "later");
+        if (job.attempt() == 1) throw new RetryLater(Duration.ofMillis(1), "later");
         yield done(job, "again");
       }
       case "save" -> done(job, job.checkpoint(String.class).orElseThrow(() -> {
@@ -148,8 +153,8 @@ public class TestProgram {
       }
       case "burst" -> {
         for (int line = 0; line < action.count; line++) {
-          var level = line % 10 == 0 ? "WARN" : line % 1000 == 999 ? "ERROR" : "INFO";
-          job.log(lts.proto.LogLevel.valueOf("LOG_LEVEL_" + level), line + " " + action.text);
+          var level = line % 10 == 0 ? "WARNING" : line % 1000 == 999 ? "ERROR" : "INFO";
+          job.log(System.Logger.Level.valueOf(level), line + " " + action.text);
         }
         job.progress(0.5, "");
         yield hold(job);
@@ -193,12 +198,8 @@ public class TestProgram {
       case "lambda" -> (Runnable) () -> done(job, "");
       case "rows" -> done(job, List.of(Map.of("at", new java.sql.Timestamp(0)), new Fee()));
       case "nan" -> done(job, Map.of("mean", Double.NaN));
-      case "declared-nan" -> {
-        job.declareResult(Map.class);
-        yield done(job, Map.of("mean", Double.NaN));
-      }
       case "record" -> done(job, new Report(5, Map.of(action.day, 1.0), Optional.empty()));
-      case "shard" -> done(job, job.shard().getIndex() + " of " + job.shard().getCount());
+      case "shard" -> done(job, job.shardIndex() + " of " + job.shardCount());
       case "charge" -> {
         job.save(job.json(Charge.class));
         yield done(job, job.checkpoint(Charge.class));
@@ -209,7 +210,7 @@ public class TestProgram {
         job.save(new Object());
         yield null;
       }
-      case "past" -> job.task().getAttempt() == 1 ? new Sleep(Duration.ofSeconds(-1)) : done(job, "woke");
+      case "past" -> job.attempt() == 1 ? new Sleep(Duration.ofSeconds(-1)) : done(job, "woke");
       case "complete" -> {
         finishAtStop(job);
         yield done(job, "whole");
@@ -228,7 +229,7 @@ public class TestProgram {
           yield done(job, "stopped");
         }
       }
-      default -> throw new IllegalArgumentException(action.name);
+      default -> done(job, new Operations(workerClient.withTimeout(PATIENT).withGroup(options.group), options.group).obey(job, action));
     };
   }
 
@@ -245,19 +246,19 @@ public class TestProgram {
   static String runBatches(JobContext job, List<String> names) {
     var results = new ArrayList<String>();
     for (var name : names) {
-      var part = JobType.of("obey", Action.class).part("member-" + results.size(), new Action("return", name, null, null));
+      var part = JobType.of("obey", Action.class).returns(String.class).part("member-" + results.size(), new Action("return", name, null, null));
       results.addAll(job.runParts(name, List.of(part)).results(String.class));
     }
     return String.join("\n", results);
   }
 
-  static JobPart partDoing(String name, String action) {
-    return JobType.of("obey", Action.class).part(name, new Action(action, "41", null, null));
+  static <R> JobPart<R> partDoing(String name, String action, Class<R> result) {
+    return JobType.of("obey", Action.class).returns(result).part(name, new Action(action, "41", null, null));
   }
 
   static String callPart(JobContext job, Action action) {
     try {
-      return String.valueOf(job.runPart(partDoing(job.taskId() + "-part", action.text), Integer.class) + 1);
+      return String.valueOf(job.runPart(partDoing(job.taskId() + "-part", action.text, Integer.class)) + 1);
     } catch (PartFailedException error) {
       if (action.count == 1) return "caught " + error.part();
       throw error;
@@ -266,7 +267,7 @@ public class TestProgram {
 
   static String runKeyed(JobContext job, Action action) {
     var type = JobType.of("obey", Action.class);
-    var parts = new ArrayList<lts.JobPart>();
+    var parts = new ArrayList<JobPart<Void>>();
     for (var key : action.text.split("\n")) parts.add(type.key(key).part("keyed-" + parts.size(), new Action("hold", null, null, null)));
     if (action.count > 0) job.runParts("keyed", parts, action.count);
     else job.runParts("keyed", parts);
@@ -278,14 +279,14 @@ public class TestProgram {
     var failing = RETRIED.job(action);
     workerClient.withTimeout(PATIENT).withGroup(options.group).submitMany(List.of(
         failing.taskId("own-zero").retries(0).executionTimeout(Duration.ZERO),
-        failing.taskId("own-once").with(AT_MOST_ONCE),
-        failing.taskId("own-both").with(AT_MOST_ONCE.andThen(fields -> fields.setMaxRetryTimes(2))),
+        failing.taskId("own-once").atMostOnce(),
+        failing.taskId("own-both").atMostOnce().retries(2),
         failing.taskId("own-none")));
     return job.runParts("own", List.of(RETRIED.retries(0).part("own-part", action))).failed() == 1 ? "submitted" : "the part has not failed";
   }
 
   static Object hold(JobContext job) throws InterruptedException {
-    while (!Files.exists(Path.of(options.effects + "." + job.task().getJob().getTaskId()))) {
+    while (!Files.exists(Path.of(options.effects + "." + job.taskId()))) {
       note("tick", job);
       Thread.sleep(100);
     }
@@ -316,7 +317,7 @@ public class TestProgram {
     note("tick", job);
     try {
       if (action.count == 2) return String.valueOf(run.cancel());
-      return action.count == 1 ? run.info().id() : run.result(String.class, PATIENT);
+      return action.count == 1 ? run.info().id() : run.result(PATIENT);
     } catch (LtsException error) {
       return error.reason();
     }
@@ -345,10 +346,10 @@ public class TestProgram {
   static Object waitForMany(JobContext job, int count) throws Exception {
     var client = workerClient.withTimeout(PATIENT);
     var idle = options.group + "-idle";
-    var taskId = job.task().getJob().getTaskId();
+    var taskId = job.taskId();
     var jobs = IntStream.range(0, count).mapToObj(number -> returning(idle, "" + number).taskId(taskId + "-" + number)).toList();
     var waits = client.submitMany(jobs).stream()
-        .map(run -> pool.submit(() -> client.run(run).result(String.class, Duration.ofHours(1))))
+        .map(run -> pool.submit(() -> run.result(Duration.ofHours(1))))
         .toList();
     while (!Files.exists(Path.of(options.effects + "." + taskId))) {
       long start = System.nanoTime();
@@ -377,7 +378,7 @@ public class TestProgram {
   }
 
   static JobContext note(String event, JobContext job) {
-    var line = event + " " + job.task().getJob().getTaskId() + " " + job.task().getAttempt() + "\n";
+    var line = event + " " + job.taskId() + " " + job.attempt() + "\n";
     try (var file = new java.io.FileOutputStream(options.effects, true)) {
       file.write(line.getBytes(StandardCharsets.UTF_8));
       return job;

@@ -4,8 +4,8 @@ import java.time.*;
 import java.util.*;
 import java.util.concurrent.*;
 import java.util.stream.IntStream;
+import javax.tools.*;
 import lts.*;
-import lts.proto.*;
 
 /** Prints what typed jobs, mappers, batches, namespaces and hooks do. The arguments are those of ClientCases. */
 public class TypedCases extends ClientCases {
@@ -19,8 +19,8 @@ public class TypedCases extends ClientCases {
   record Former(BigDecimal total, OffsetDateTime at, String note, Optional<String> none, byte[] bytes) {}
 
   static final Duration PATIENT = Duration.ofMinutes(3);
-  static final JobType<Order> ECHO = JobType.of("echo", Order.class).retries(2);
-  static final JobType<String> ACT = JobType.of("typed", "act", String.class);
+  static final JobType<Order, Order> ECHO = JobType.of("echo", Order.class).returns(Order.class).retries(2);
+  static final JobType<String, Void> ACT = JobType.of("typed", "act", String.class);
 
   public static void main(String[] args) {
     try (var client = new Client(args[0]).withTimeout(PATIENT).withGroup("typed"); var down = new Client(args[1])) {
@@ -28,6 +28,7 @@ public class TypedCases extends ClientCases {
       mappers(client);
       batches(client, down.withTimeout(Duration.ofMillis(200)));
       namespaces(client);
+      print("wrong-types", TypedCases::linesThatDoNotCompile);
       var test = new TestJob(ACT.job("a").param("p", "1"));
       test.context().save(7);
       test.context().log(test.context().json(String.class) + test.context().params() + test.context().checkpoint(Integer.class));
@@ -36,6 +37,24 @@ public class TypedCases extends ClientCases {
       test.stop();
       print("unit-stop", test.context()::stopped);
     }
+  }
+
+  static List<Long> linesThatDoNotCompile() {
+    var code = """
+        import javax.tools.*;
+import lts.*; class Wrong { void play(Client client, Worker worker, JobContext job, JobType<String, Long> type) {
+          Long right = client.submit(type.job("")).result(null);
+          String result = client.submit(type.job("")).result(null);
+          worker.runner(type, (payload, each) -> "text");
+          worker.voidRunner(type, (payload, each) -> {});
+          String part = job.runPart(type.part("a", ""));
+          job.runParts("all", java.util.List.of(type.part("a", ""))).results(String.class);
+          Long payload = client.runs(type).list().findFirst().get().payload();
+        }}""";
+    var errors = new DiagnosticCollector<JavaFileObject>();
+    var source = SimpleJavaFileObject.forSource(java.net.URI.create("string:///Wrong.java"), code);
+    ToolProvider.getSystemJavaCompiler().getTask(null, null, errors, List.of("-proc:none"), null, List.of(source)).call();
+    return errors.getDiagnostics().stream().map(Diagnostic::getLineNumber).distinct().toList();
   }
 
   static void runners(Client client) {
@@ -57,7 +76,7 @@ public class TypedCases extends ClientCases {
     resultOf(client, ACT.job("follow").trace("00-" + "a".repeat(32) + "-" + "b".repeat(16) + "-01", null));
     print("trace", () -> jobOf(client, client.runOfRequest("typed", "next").orElseThrow().id()).getTraceParent());
     client.submit(ACT.job("").taskId("one").delay(Duration.ofDays(1)));
-    print("same-type", () -> client.submit(ACT.job("").taskId("one")).getOutcome());
+    print("same-type", () -> client.submit(ACT.job("").taskId("one")).isDuplicate());
     print("other-type", () -> client.submit(ECHO.job(null).taskId("one")));
   }
 
@@ -74,7 +93,7 @@ public class TypedCases extends ClientCases {
         return List.of(json);
       }
     });
-    new Worker(coded, "coded").runner(JobType.of("t", Object.class), (value, job) -> CompletableFuture.completedFuture(value))
+    new Worker(coded, "coded").runner(JobType.of("t", Object.class).returns(Object.class), (value, job) -> CompletableFuture.completedFuture(value))
         .around((job, next) -> List.of("outer", next.run(job)))
         .around((job, next) -> List.of("inner", next.run(job)))
         .start();
@@ -84,23 +103,23 @@ public class TypedCases extends ClientCases {
   static void batches(Client client, Client down) {
     var job = NewJob.of("batch", "t");
     var jobs = IntStream.range(0, 1_010).mapToObj(n -> job.payload(new byte[n < 5 ? 1 << 20 : 0])).toList();
-    print("batch", () -> client.submitMany(jobs).stream().map(SubmitResult::getInstanceId).distinct().count());
+    print("batch", () -> client.submitMany(jobs).stream().map(Run::id).distinct().count());
     for (var each : List.of(client, down))
       try {
         each.submitMany(List.of(job, job.retries(-1)));
       } catch (BatchFailedException error) {
-        print("rejected", () -> error.results().stream().map(result -> result.getReason() + ":" + result.getMayBeStored()).toList());
+        print("rejected", () -> error.runs().keySet() + " " + error.errors().values().stream().map(one -> one.reason() + ":" + one.isTransient()).toList());
       }
   }
 
   static void namespaces(Client client) {
     var inner = client.withNamespace("test");
-    new Worker(inner, "typed").runner(ACT, (text, job) -> job.task().getJob().getNodeGroup() + job.params()).start();
+    new Worker(inner, "typed").runner(ACT.returns(String.class), (text, job) -> job.task().getJob().getNodeGroup() + job.params()).start();
     print("namespace", () -> resultOf(inner, ACT.job("").param("node_group", "a")));
     print("hidden", () -> inner.run(client.runOfRequest("typed", "next").orElseThrow().id()).cancel());
-    print("own", () -> inner.run(inner.submit(ECHO.job(null))).cancel());
+    print("own", () -> inner.submit(ECHO.job(null)).cancel());
     print("bad-namespace", () -> client.withNamespace("a:b"));
-    var weekdays = ACT.job("").cron("0 0 9 ? * 1-5", ZoneId.of("GMT+8"), CronDialect.CRON_DIALECT_NODE);
+    var weekdays = ACT.job("").cron("0 0 9 ? * 1-5", ZoneId.of("GMT+8"), CronDialect.NODE);
     for (var name : List.of("a", "b"))
       print("apply", () -> new TreeMap<>(inner.schedules("typed").apply(List.of(weekdays.taskId(name)), "app", 1)));
   }

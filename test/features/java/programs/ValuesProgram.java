@@ -134,7 +134,9 @@ public class ValuesProgram {
         (place, got) -> seen.put(place, Objects.deepEquals(got, box.value()) ? place : "%s: %.200s".formatted(place, got));
     var valueClass = (Class<Object>) box.getClass().getRecordComponents()[0].getType();
     var types = Stream.of("carry", "echo", "pass", "last").map(each -> JobType.of(group, name + each, (Class<Box>) box.getClass())).toList();
-    JobType<Box> carry = types.get(0), echo = types.get(1), pass = types.get(2), last = types.get(3);
+    JobType<Box, Object> carry = types.get(0).returns(valueClass), echo = types.get(1).returns(valueClass);
+    var pass = types.get(2).returns(Box.class);
+    var last = types.get(3);
     worker.durableRunner(carry, (given, job) -> {
       see.accept("payload", given.value());
       see.accept(job.attempt() == 1 ? "step" : "replay", job.step("keep", valueClass, key -> given.value()));
@@ -145,8 +147,8 @@ public class ValuesProgram {
     worker.runner(echo, (given, job) -> given.value()).runner(pass, (given, job) -> given);
     worker.voidRunner(last, (given, job) -> see.accept("input", given.value()));
     return () -> {
-      see.accept("result", client.run(client.submit(carry.job(box))).result(valueClass, PATIENT));
-      client.run(client.submit(NewJob.workflow(group, pass.step("pass", box), last.step("last").input("pass")))).await(PATIENT);
+      see.accept("result", client.submit(carry.job(box)).result(PATIENT));
+      client.submit(NewJob.workflow(group, pass.step("pass", box), last.step("last").input("pass"))).await(PATIENT);
       return Stream.of("payload", "step", "replay", "part", "result", "input").map(seen::get).toList();
     };
   }
@@ -165,10 +167,10 @@ public class ValuesProgram {
   }
 
   static String returnLarge(String group) {
-    var large = JobType.of(group, "large", Void.class).retries(3);
+    var large = JobType.of(group, "large", Void.class).returns(String.class).retries(3);
     new Worker(client, group).runner(large, (none, job) -> "x".repeat(1_100_000)).start();
     try {
-      return client.run(client.submit(large.job())).result(String.class, PATIENT).substring(0, 10);
+      return client.submit(large.job()).result(PATIENT).substring(0, 10);
     } catch (JobFailedException error) {
       return error.info().message();
     }
@@ -190,12 +192,12 @@ public class ValuesProgram {
     }
   }
 
-  static <T> JobType<T> purge(Class<T> payloadClass) {
-    return JobType.of("purge", payloadClass);
+  static <T> JobType<T, String> purge(Class<T> payloadClass) {
+    return JobType.of("purge", payloadClass).returns(String.class);
   }
 
   /** Runs the command start or submit. */
-  static <T> void play(String[] words, JobType<T> type, T payload, java.util.function.Function<T, Object> describe) {
+  static <T> void play(String[] words, JobType<T, String> type, T payload, java.util.function.Function<T, Object> describe) {
     if (words[0].equals("submit")) {
       client.withGroup(words[1]).submit(type.job(payload).taskId(words[2]));
       return;

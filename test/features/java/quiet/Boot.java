@@ -13,8 +13,8 @@ public class Boot {
     try (var context = SpringApplication.run(Boot.class, "--lts.gateway=" + args[0], "--lts.access=" + args[1],
         "--lts.group=" + args[2], "--lts.timeout=3m")) {
       var jobs = context.getBean(LtsJobs.class);
-      var job = JobType.of(args[2], "greet", String.class).job("Ada");
-      System.out.println(jobs.run(jobs.submit(job)).result(String.class, Duration.ofMinutes(3)));
+      var job = JobType.of(args[2], "greet", String.class).returns(String.class).job("Ada");
+      System.out.println(jobs.submit(job).result(Duration.ofMinutes(3)));
     }
   }
 

@@ -116,24 +116,24 @@ public class Mappers {
     return CompletableFuture.completedFuture(job.step("list", new ResultType<List<Event>>() {}, key -> page.rows));
   }
 
-  static NewJob untyped(String type, String payload) {
+  static NewJob<?> untyped(String type, String payload) {
     return NewJob.of(group, type).payload(payload);
   }
 
-  static NewJob whole(String type, String payload) {
+  static NewJob<?> whole(String type, String payload) {
     return untyped(type, payload).with(fields -> fields.setWholePayload(true));
   }
 
   /** Returns when the worker has got the job, which it must leave to another. */
-  static void offer(NewJob job) {
-    var run = client.run(client.submit(job));
+  static void offer(NewJob<?> job) {
+    var run = client.submit(job);
     while (run.info().attempt() == 0) java.util.concurrent.locks.LockSupport.parkNanos(20_000_000);
   }
 
-  static void print(String name, NewJob job) {
-    var run = client.run(client.submit(job));
+  static void print(String name, NewJob<?> job) {
+    var run = client.run(client.submit(job).id());
     try {
-      System.out.println("> " + group + " " + name + " " + run.result(String.class, Duration.ofMinutes(3)));
+      System.out.println("> " + group + " " + name + " " + run.result(Duration.ofMinutes(3)));
     } catch (JobFailedException error) {
       System.out.println("> " + group + " " + name + " " + error.info().message().lines().findFirst().orElseThrow());
     }

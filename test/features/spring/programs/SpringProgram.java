@@ -11,8 +11,8 @@ import org.springframework.context.annotation.Bean;
 /** The test program of the conformance suite on the starter. Its actions are those of java/programs/TestProgram.java. */
 @ImportAutoConfiguration(LtsAutoConfiguration.class)
 public class SpringProgram {
-  static final JobType<?> RETRIED = TestProgram.RETRIED;
-  static final JobType<?> ONCE = TestProgram.ONCE;
+  static final JobType<?, ?> RETRIED = TestProgram.RETRIED;
+  static final JobType<?, ?> ONCE = TestProgram.ONCE;
 
   SpringProgram(Client client) {
     TestProgram.workerClient = client;
@@ -46,7 +46,7 @@ public class SpringProgram {
   }
 
   @Bean
-  static JobType<?> limitedType() {
+  static JobType<?, ?> limitedType() {
     return TestProgram.LIMITED;
   }
 
@@ -63,6 +63,16 @@ public class SpringProgram {
   @LtsRunner("limited")
   Object limited(TestProgram.Action action, JobContext job) throws Exception {
     return obey(action, job);
+  }
+
+  @LtsRunner("bill")
+  Operations.Receipt bill(Operations.Bill bill, JobContext job) {
+    return Operations.bill(bill, job);
+  }
+
+  @LtsRunner(value = "inbox", durable = true)
+  int inbox(Operations.Bill bill, JobContext job) {
+    return Operations.inbox(bill, job);
   }
 
   @LtsRunner(value = "steps", durable = true)

@@ -1,5 +1,7 @@
 import java.time.*;
+import java.time.temporal.ChronoUnit;
 import java.util.*;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.stream.Stream;
 import lts.JobType;
@@ -77,18 +79,18 @@ public class Starts {
   }
 
   static class TwoConstants extends Plain {
-    static final JobType<Void> ONE = JobType.of("plain", Void.class).maxRunning(1);
-    static final JobType<Void> OTHER = ONE.retries(1);
+    static final JobType<Void, Void> ONE = JobType.of("plain", Void.class).maxRunning(1);
+    static final JobType<Void, Void> OTHER = ONE.retries(1);
   }
 
   static class Settled extends TwoConstants {
-    @Bean static JobType<Void> one() {
+    @Bean static JobType<Void, Void> one() {
       return ONE;
     }
   }
 
   static class TwoBeans extends Settled {
-    @Bean static JobType<Void> other() {
+    @Bean static JobType<Void, Void> other() {
       return OTHER;
     }
   }
@@ -102,6 +104,52 @@ public class Starts {
     @LtsRunner(value = "sweep", taskId = "zero") @LtsSchedule(fixedDelay = "1s", retries = 0, timeout = "0s")
     String zero(lts.JobContext job) {
       return inherits(job);
+    }
+  }
+
+  static class OtherPayload {
+    static final JobType<Long, Void> BOOK = JobType.of("book", Long.class);
+
+    @LtsRunner("book") void run(LocalDate day) {}
+  }
+
+  static class OtherResult {
+    static final JobType<Long, List<Long>> BOOK = JobType.of("book", Long.class).returns(new lts.ResultType<List<Long>>() {});
+
+    @LtsRunner("book") List<String> run(long id) {
+      return List.of();
+    }
+  }
+
+  static class NoResult {
+    static final JobType<Void, Long> BOOK = JobType.of("book", Void.class).returns(Long.class);
+
+    @LtsRunner("book") void run() {}
+  }
+
+  static class OtherCase extends Plain {
+    static final JobType<Void, Void> PLAIN = JobType.of("Plain", Void.class);
+  }
+
+  static class NoShards extends Plain {
+    static final JobType<Void, Void> PLAIN = JobType.of("plain", Void.class).with(job -> job.shards(2));
+  }
+
+  static class Closing {
+    record Scope(String tenant) {}
+
+    static final JobType<Scope, Long> CLOSE = JobType.of("close", Scope.class).returns(Long.class)
+        .priority(5).key(Scope::tenant).with(job -> job.title("Close").feedbackTo("books"));
+
+    @LtsRunner("close") @LtsSchedule(cron = "0 30 1 * * *", zone = "Asia/Shanghai", payload = "{\"tenant\": \"acme\"}",
+        period = ChronoUnit.DAYS, calendar = "open-days", shift = lts.CalendarShift.NEXT)
+    long nightly(Scope scope) {
+      return 1;
+    }
+
+    @LtsRunner(value = "close", taskId = "urgent") @LtsSchedule(fixedDelay = "1h", zone = "UTC", calendar = "open-days", priority = 1)
+    CompletableFuture<Long> urgent() {
+      return CompletableFuture.completedFuture(1L);
     }
   }
 

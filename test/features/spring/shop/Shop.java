@@ -2,10 +2,11 @@ package shop;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.observation.*;
+import io.micrometer.tracing.Tracer;
+import io.sentry.Sentry;
 import java.math.BigDecimal;
 import java.time.Instant;
 import java.util.Scanner;
-import java.util.concurrent.locks.LockSupport;
 import lts.*;
 import lts.spring.*;
 import org.slf4j.MDC;
@@ -29,8 +30,17 @@ public class Shop {
     }
   }
 
+  @Component
+  static class Faulty {
+    @LtsRunner("faulty") void run(JobContext job) {
+      if (job.attempt() == 1) throw new Sleep(java.time.Duration.ofMillis(1));
+      throw new ArithmeticException("no rate for XXX");
+    }
+  }
+
   public static void main(String[] args) throws Exception {
     var context = SpringApplication.run(Shop.class, args);
+    Sentry.init(options -> options.setDsn(context.getEnvironment().getProperty("dsn", "")));
     for (var words = new Scanner(System.in); words.hasNext(); ) {
       var command = words.next();
       var order = new Billing.Order(words.nextLong(), new BigDecimal("12345678901234567.10"), Instant.EPOCH);
@@ -46,7 +56,9 @@ public class Shop {
       case "count" -> context.getBean(MeterRegistry.class).get("lts.attempt").tag("lts.type", "charge").timer().count();
       case "health" -> context.getBean("ltsHealthIndicator", HealthIndicator.class).health();
       default -> transaction.execute(status -> {
-        context.getBean(Billing.class).place(order);
+        try (var _ = context.getBean(Tracer.class).createBaggageInScope("tenant", "acme")) {
+          context.getBean(Billing.class).place(order);
+        }
         if (command.equals("abort")) status.setRollbackOnly();
         return MDC.get("traceId");
       });
@@ -57,22 +69,10 @@ public class Shop {
     return result -> System.out.println("result " + result.message() + ".");
   }
 
-  @Bean Hook reportAttempts() {
+  @Bean Hook reportAttempts(Tracer tracer) {
     return (job, next) -> {
-      System.out.println("attempt " + job.text() + " in " + MDC.get("traceId"));
-      var runner = Thread.currentThread();
-      var watcher = new Thread(() -> {
-        while (!runner.isInterrupted() && !Thread.currentThread().isInterrupted()) LockSupport.parkNanos(50_000_000);
-        if (runner.isInterrupted()) System.out.println("runner interrupted");
-      });
-      // The work below goes on after the interrupt.
-      job.markDone();
-      watcher.start();
-      try {
-        return next.run(job);
-      } finally {
-        watcher.interrupt();
-      }
+      System.out.println("attempt " + job.text() + " in " + MDC.get("traceId") + " for " + tracer.getAllBaggage());
+      return next.run(job);
     };
   }
 }

@@ -44,8 +44,8 @@ class OutboxTest {
       assertEquals("INSTANCE_NOT_FOUND", unknown.reason());
       EFFECTS.clear();
       assertTrue(other.run(reminders.plan("bob@example.com")).cancel());
-      String id = transaction.execute(status -> jobs.submitInTransaction(Statements.STATEMENT.job(2L)));
-      assertEquals(200, other.run(id).result(Long.class, Duration.ofMinutes(3)));
+      String id = transaction.execute(status -> jobs.submitInTransaction(Statements.STATEMENT.job(2L)).id());
+      assertEquals(200, other.run(id).as(Statements.STATEMENT).result(Duration.ofMinutes(3)));
       lts.busyTimeout(Duration.ofMinutes(3)).advance(Duration.ofDays(3));
       assertEquals(List.of(), EFFECTS);
     }

@@ -36,7 +36,7 @@ class SetUpTest {
 
   @RepeatedTest(2)
   void runsJobsAfterTheSetUpOrWhenThatSettles() {
-    jobs.run(jobs.submit(Statements.CUSTOMERS.job())).await(PATIENT);
+    jobs.submit(Statements.CUSTOMERS.job()).await(PATIENT);
     lts.busyTimeout(PATIENT).settle();
     assertEquals(1, SWEEPS.get());
   }

@@ -7,7 +7,6 @@ import java.math.BigDecimal;
 import java.time.*;
 import java.util.*;
 import lts.*;
-import lts.proto.*;
 import lts.spring.*;
 import org.junit.jupiter.api.*;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -70,9 +69,9 @@ class ShopTest {
     reports.subscribe("acme", ZoneId.of("Europe/Berlin"));
     lts.advance(Duration.ofHours(7));
     assertEquals("Weekly report", jobs.schedules().get("report").orElseThrow().title());
-    assertEquals("7 days of all", jobs.runOfTask("report").orElseThrow().result(String.class, PATIENT));
-    assertEquals("1 days of acme", jobs.runOfTask("report-acme").orElseThrow().result(String.class, PATIENT));
-    assertEquals("2 days of x", jobs.schedules().trigger("report", new Reports.Scope("x", 2)).result(String.class, PATIENT));
+    assertEquals("7 days of all", jobs.runOfTask("report").orElseThrow().result(PATIENT));
+    assertEquals("1 days of acme", jobs.runOfTask("report-acme").orElseThrow().result(PATIENT));
+    assertEquals("2 days of x", jobs.schedules().trigger("report", new Reports.Scope("x", 2)).result(PATIENT));
   }
 
   @Test
@@ -95,7 +94,7 @@ class ShopTest {
     var runs = jobs.submitMany(List.of(JobType.of("close-month", Void.class).job(), Statements.asWorkflow()));
     lts.settle();
     assertEquals(List.of(JobState.SUCCEEDED, JobState.SUCCEEDED), runs.stream().map(Run::state).toList());
-    assertEquals(List.of(600L, 600L), runs.stream().map(run -> run.result(Long.class, PATIENT)).toList());
+    assertEquals(List.of("600", "600"), runs.stream().map(run -> jobs.run(run.id()).result(PATIENT)).toList());
   }
 
   @Test
@@ -132,7 +131,7 @@ class ShopTest {
     var job = Reports.REPORT.job(new Reports.Scope("acme", 1)).taskId("weekly");
     var refusal = assertThrows(LtsException.class, () -> jobs.schedules().put(job.cron("0 0 8 * * 1", ZoneOffset.UTC)));
     assertTrue(refusal.getMessage().contains("write \"0 0 8 * * MON\""), refusal.getMessage());
-    jobs.schedules().put(job.cron("0 0 8 * * 1", ZoneOffset.UTC, CronDialect.CRON_DIALECT_NODE));
+    jobs.schedules().put(job.cron("0 0 8 * * 1", ZoneOffset.UTC, CronDialect.NODE));
     assertEquals(Optional.of(Instant.parse("2030-01-07T08:00:00Z")), jobs.schedules().get("weekly").orElseThrow().nextTime());
   }
 
@@ -152,11 +151,10 @@ class ShopTest {
   }
 
   @Test
-  void warnsOfPartsInATransaction(@Autowired Client client) {
-    var id = jobs.run(jobs.submit(JobType.of("held", Void.class).job())).id();
+  void warnsOfPartsInATransaction() {
+    var run = jobs.submit(JobType.of("held", Void.class).job());
     lts.settle();
-    var logs = client.call(AdminServiceGrpc.getListLogsMethod(), ListLogsRequest.newBuilder().setInstanceId(id).build());
-    assertTrue(logs.toString().contains("runParts waits inside a transaction"));
+    assertTrue(run.logs().anyMatch(line -> line.text().contains("runParts waits inside a transaction")));
   }
 
   @Test

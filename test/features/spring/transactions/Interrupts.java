@@ -14,7 +14,7 @@ public class Interrupts {
   @LtsRunner("leaves") public void leaves(String style, JobContext job) {
     try {
       for (int number = rows.next(job); number <= 5; number++) {
-        if (number == 3 && job.task().getAttempt() == 1) {
+        if (number == 3 && job.attempt() == 1) {
           awaitStop(style, job);
           return;
         }
@@ -26,12 +26,17 @@ public class Interrupts {
   }
 
   @LtsRunner("marks-done") public void marksDone(JobContext job) {
-    insertAround(job, () -> awaitFlag(Thread.currentThread()));
+    insertAround(job, Interrupts::takeInterrupt);
     job.markDone();
   }
 
   /** Its work is complete, but nothing says so. */
   @LtsRunner("ignores") public void ignores(JobContext job) {
+    insertAround(job, Interrupts::takeInterrupt);
+  }
+
+  /** The interrupt ends its query. */
+  @LtsRunner("queries") public void queries(JobContext job) {
     insertAround(job, rows::awaitLock);
   }
 
@@ -58,9 +63,7 @@ public class Interrupts {
         helper.start();
         while (helper.isAlive()) pause();
       }
-      case "clears" -> {
-        while (!Thread.interrupted()) pause();
-      }
+      case "clears" -> takeInterrupt();
       case "sleeps" -> Thread.sleep(Long.MAX_VALUE);
       case "takes" -> new LinkedBlockingQueue<String>().take();
       case "restores" -> {
@@ -80,7 +83,11 @@ public class Interrupts {
     }
   }
 
-  private static void awaitFlag(Thread runner) {
+  private static void takeInterrupt() {
+    while (!Thread.interrupted()) pause();
+  }
+
+  static void awaitFlag(Thread runner) {
     while (!runner.isInterrupted()) pause();
   }
 

@@ -50,7 +50,7 @@ public record LateSubmits(LtsJobs jobs, DataSource usual, AutowireCapableBeanFac
     return verdicts;
   }
 
-  private static NewJob job(String task) {
+  private static NewJob<?> job(String task) {
     return Submits.NOTE.job(1).taskId(task);
   }
 

@@ -56,16 +56,16 @@ public class Pages {
   /** Its Sleep rolls back no write. */
   @LtsRunner("polls-in-own-template") public void pollsInOwnTemplate(JobContext job) {
     new TransactionTemplate(manager).executeWithoutResult(status -> {
-      if (job.task().getAttempt() == 1) throw shortSleep();
+      if (job.attempt() == 1) throw shortSleep();
       rows.insert(job, 1);
     });
   }
 
   @LtsRunner("locks-in-own-template") public void locksInOwnTemplate(JobContext job) {
-    if (job.task().getAttempt() > 1) return;
+    if (job.attempt() > 1) return;
     rows.insert(job, 1);
     new TransactionTemplate(manager).executeWithoutResult(status -> {
-      rows.jdbc().queryForList("select number from work where task = ? for update", job.task().getJob().getTaskId());
+      rows.jdbc().queryForList("select number from work where task = ? for update", job.taskId());
       throw shortSleep();
     });
   }
@@ -76,7 +76,7 @@ public class Pages {
 
   @LtsRunner("asks-for-rollback") public void asksForRollback(JobContext job) {
     new TransactionTemplate(manager).executeWithoutResult(status -> {
-      if (job.task().getAttempt() == 1) status.setRollbackOnly();
+      if (job.attempt() == 1) status.setRollbackOnly();
       insertAndSleepOnce(job);
     });
   }
@@ -86,8 +86,8 @@ public class Pages {
   }
 
   private void insertAndSleepOnce(JobContext job) {
-    rows.insert(job, job.task().getAttempt());
-    if (job.task().getAttempt() == 1) throw shortSleep();
+    rows.insert(job, job.attempt());
+    if (job.attempt() == 1) throw shortSleep();
   }
 
   @LtsRunner("fails-once") @Transactional public void failsOnce(JobContext job) {
@@ -100,7 +100,7 @@ public class Pages {
 
   /** The checkpoint of the inner transaction also stands for page 1, which the outer one rolls back. */
   @LtsRunner("inner-after-outer") @Transactional public int innerAfterOuter(JobContext job) {
-    if (job.task().getAttempt() > 1) return lastPage(job);
+    if (job.attempt() > 1) return lastPage(job);
     insertNext(rows, job);
     inTransaction(PROPAGATION_REQUIRES_NEW, true, () -> insertNext(rows, job));
     throw new IllegalStateException("the outer transaction fails");
@@ -109,15 +109,15 @@ public class Pages {
   /** Its first attempt goes on saving page 3 until a save throws. */
   @LtsRunner("deployed") @Transactional public void deployed(JobContext job) {
     while (lastPage(job) < 5) {
-      if (insertNext(rows, job) != 3 || job.task().getAttempt() > 1) continue;
-      rows.awaitLock();
+      if (insertNext(rows, job) != 3 || job.attempt() > 1) continue;
+      System.out.println("deployed waits");
       for (; ; Interrupts.pause()) job.save(3);
     }
   }
 
   /** Prints the checkpoints that it reads. Its second attempt adds the stored one as a row. */
   @LtsRunner("reads-back") public void readsBack(JobContext job) {
-    if (job.task().getAttempt() > 1) {
+    if (job.attempt() > 1) {
       rows.insert(job, lastPage(job));
       return;
     }
@@ -140,7 +140,7 @@ public class Pages {
   }
 
   @LtsRunner("saves-now") @Transactional public int savesNow(JobContext job) {
-    if (job.task().getAttempt() > 1) return lastPage(job);
+    if (job.attempt() > 1) return lastPage(job);
     rows.insert(job, 1);
     job.saveNow(1);
     throw new IllegalStateException("the transaction fails");
@@ -149,7 +149,7 @@ public class Pages {
   /** PostgreSQL answers the commit of a transaction with a failed statement by a rollback, and reports no error. */
   @LtsRunner("sleeps-after-sql-error") @Transactional public void sleepsAfterSqlError(JobContext job) {
     while (lastPage(job) < 5) {
-      if (insertNext(rows, job) != 3 || job.task().getAttempt() > 1) continue;
+      if (insertNext(rows, job) != 3 || job.attempt() > 1) continue;
       try {
         rows.jdbc().execute("select 1 / 0");
       } catch (DataAccessException error) {
@@ -158,15 +158,15 @@ public class Pages {
     }
   }
 
-  /** Saves each page when its transaction has committed. In the first attempt, the interrupt comes before that for page 3. */
+  /** Saves each page when its transaction has committed. In the first attempt, the interrupt comes before the save of page 3. */
   @LtsRunner("saves-after-commit") public void savesAfterCommit(JobContext job) {
     while (lastPage(job) < 5) {
       int page = lastPage(job) + 1;
       template.executeWithoutResult(status -> {
         rows.insert(job, page);
-        if (page == 3 && job.task().getAttempt() == 1) rows.awaitLock();
         TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
           @Override public void afterCommit() {
+            if (page == 3 && job.attempt() == 1) Interrupts.awaitFlag(Thread.currentThread());
             job.save(page);
           }
         });
@@ -190,7 +190,7 @@ public class Pages {
   }
 
   private static void failOnceAtPage3(JobContext job, int page) {
-    if (page == 3 && job.task().getAttempt() == 1) throw new IllegalStateException("page 3 fails");
+    if (page == 3 && job.attempt() == 1) throw new IllegalStateException("page 3 fails");
   }
 
   private static int insertNext(Rows rows, JobContext job) {

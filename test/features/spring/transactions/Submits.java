@@ -14,8 +14,8 @@ import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** Submits jobs in transactions of JDBC. */
-public record Submits(LtsJobs jobs, Client client, TransactionTemplate transaction, DataSource source, Rows rows) {
-  static final JobType<Integer> NOTE = JobType.of("note", Integer.class).with(job -> job.param("customer", "阿达")
+public record Submits(LtsJobs jobs, TransactionTemplate transaction, DataSource source, Rows rows) {
+  static final JobType<Integer, Void> NOTE = JobType.of("note", Integer.class).with(job -> job.param("customer", "阿达")
       .with(fields -> fields.getRetryPolicyBuilder().setLaw(RetryLaw.RETRY_LAW_LIST).addDelays(5).addDelays(7)));
 
   @LtsRunner("note") public void note(Integer number, JobContext job) {
@@ -39,21 +39,21 @@ public record Submits(LtsJobs jobs, Client client, TransactionTemplate transacti
       jobs.submitInTransaction(NOTE.job(1).taskId("订单1"));
       status.setRollbackOnly();
     });
-    var id = transaction.execute(status -> {
+    var run = transaction.execute(status -> {
       // A query on another database must not attract the job.
       new JdbcTemplate(other).execute("select 1");
       return jobs.submitInTransaction(NOTE.job(2).taskId("订单1"));
     });
     try {
-      client.run(id).await(Duration.ofSeconds(1));
+      run.await(Duration.ofSeconds(1));
     } catch (LtsException error) {
       System.out.println("before the relay: " + error.reason());
     }
-    client.run(id).await(Duration.ofMinutes(3));
+    run.await(Duration.ofMinutes(3));
     return verdicts;
   }
 
-  private static NewJob withField(String name, JsonElement value) {
+  private static NewJob<?> withField(String name, JsonElement value) {
     var field = Job.getDescriptor().findFieldByName(name);
     Object typed = switch (field.getJavaType()) {
       case INT -> value.getAsInt();

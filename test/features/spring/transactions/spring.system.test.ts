@@ -119,11 +119,13 @@ it('a runner that returns after its interrupt has not succeeded, unless it says 
   await sql.query('select pg_advisory_lock(1)');
   for (const style of styles) await submit(style, { type: 'leaves', payload: style });
   for (const task of [...finishing, 'deployed']) await submit(task);
-  await submit('ignores', { on_worker_loss: 'FAIL' });
+  for (const task of ['ignores', 'queries']) await submit(task, { on_worker_loss: 'FAIL' });
   await submit('cancelled', { type: 'leaves', payload: 'sleeps' });
-  for (const task of [...styles, 'marks-done', 'cancelled'])
+  for (const task of [...styles, 'marks-done', 'ignores', 'cancelled'])
     await eventually(async () => (await rowsOf(task)).length === 2);
-  await eventually(async () => (await sql.query('select from pg_locks where not granted')).rowCount === 4);
+  await eventually(async () => (await rowsOf('saves-after-commit')).length === 3);
+  await eventually(async () => (await sql.query('select from pg_locks where not granted')).rowCount === 2);
+  await old.says('deployed waits');
 
   await server.client.cancel(nameOf('cancelled'));
   expect.soft(await outcomeOf('cancelled')).toBe('CANCELLED [1,2]');
@@ -132,6 +134,7 @@ it('a runner that returns after its interrupt has not succeeded, unless it says 
 
   old.child.kill('SIGTERM');
   await outcomeOf('marks-done');
+  expect.soft(await outcomeOf('queries')).toBe('LOST [1,2]');
   await sql.query('select pg_advisory_unlock(1)');
   await old.exited;
   startApplication();

@@ -1,32 +1,36 @@
 package lts;
 
+import java.util.Collections;
 import java.util.List;
-import java.util.stream.IntStream;
-import lts.proto.SubmitOutcome;
-import lts.proto.SubmitResult;
+import java.util.Map;
+import java.util.TreeMap;
 
 /** Some jobs of {@link Client#submitMany} were not confirmed. The others are stored. */
 public final class BatchFailedException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  private final SubmitResult[] results;
+  private final TreeMap<Integer, LtsException> errors;
+  private final transient Map<Integer, Run<?>> runs;
 
-  BatchFailedException(List<SubmitResult> results, List<SubmitResult> rejected) {
-    super(rejected.size() + " of " + results.size() + " jobs are not confirmed; the first: " + rejected.get(0).getMessage());
-    this.results = results.toArray(SubmitResult[]::new);
+  BatchFailedException(TreeMap<Integer, LtsException> errors, Map<Integer, Run<?>> runs) {
+    super(errors.size() + " of " + (errors.size() + runs.size()) + " jobs are not confirmed; the first: "
+        + errors.firstEntry().getValue().getMessage());
+    this.errors = errors;
+    this.runs = runs;
   }
 
   /** The positions of the jobs that are not confirmed. One with a request id can safely be sent again. */
   public List<Integer> failedIndexes() {
-    return IntStream.range(0, results.length).filter(at -> isRejected(results[at])).boxed().toList();
+    return List.copyOf(errors.keySet());
   }
 
-  static boolean isRejected(SubmitResult result) {
-    return result.getOutcome() == SubmitOutcome.SUBMIT_OUTCOME_REJECTED || result.getOutcome() == SubmitOutcome.SUBMIT_OUTCOME_NOT_OWNER;
+  /** The errors of those jobs, by position. Each job can safely be sent again with the instance id of its error. */
+  public Map<Integer, LtsException> errors() {
+    return Collections.unmodifiableMap(errors);
   }
 
-  /** One result for each job, in order. A REJECTED job can safely be sent again with the instance id of its result. */
-  public List<SubmitResult> results() {
-    return List.of(results);
+  /** The runs of the other jobs, by position. */
+  public Map<Integer, Run<?>> runs() {
+    return Collections.unmodifiableMap(runs);
   }
 }

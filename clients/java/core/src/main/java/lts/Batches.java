@@ -1,17 +1,22 @@
 package lts;
 
+import java.lang.reflect.Type;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import lts.proto.BatchResult;
 import lts.proto.Job;
 import lts.proto.ReadBatchRequest;
 import lts.proto.ReadBatchResponse;
+import org.jspecify.annotations.Nullable;
 
 /** {@code runParts} for one attempt. The JobTracker knows the parts of each batch, so the worker only gives parts, waits and reads. */
 final class Batches {
@@ -47,7 +52,7 @@ final class Batches {
    * {@code size} is 0 if it is unknown, and {@code maxParallel} is 0 without a limit. With {@code isDurable}, an error of the source is
    * thrown only when the earlier parts have ended, so that no compensation overtakes them.
    */
-  EndedParts run(String name, Iterator<JobPart> parts, int size, int maxParallel, boolean isDurable) {
+  <R> EndedParts<R> run(String name, Iterator<? extends JobPart<?>> parts, int size, int maxParallel, boolean isDurable) {
     if (!JobChecks.isName(name)) throw new DoNotRetry(JobChecks.nameRefusal("a batch", name));
     var job = attempt.task.getJob();
     if (job.hasParent() && !job.getParent().getStep())
@@ -90,6 +95,9 @@ final class Batches {
     /** The types of the given parts, which this worker must keep taking while the attempt waits. */
     private final Set<String> types = ConcurrentHashMap.newKeySet();
     private final List<Job> unsent = new ArrayList<>();
+    /** The result type of the first part. Only the parts with another one are kept by name, because a batch may have millions. */
+    private @Nullable Type resultType;
+    private final Map<String, Type> otherResultTypes = new HashMap<>();
     private int unsentBytes;
     private long sentAt = Time.now();
     /** The limit that the runner has given, which the JobTracker enforces. */
@@ -104,9 +112,11 @@ final class Batches {
       joinedIds = joined.computeIfAbsent(name, key -> ConcurrentHashMap.newKeySet());
     }
 
-    void give(Iterator<JobPart> parts) {
+    void give(Iterator<? extends JobPart<?>> parts) {
       for (int room = 0; parts.hasNext(); room--) {
         var part = parts.next();
+        if (resultType == null) resultType = part.job.resultType;
+        if (!resultType.equals(part.job.resultType)) otherResultTypes.put(part.name(), part.job.resultType);
         // The proxy of each part in another group polls, so their number always has a limit.
         if (maxParallel == 0 && encoder.isElsewhere(part)) maxParallel = MAX_PARALLEL;
         types.add(JobType.nameOf(part.job.fields().getType()));
@@ -116,11 +126,16 @@ final class Batches {
       }
     }
 
-    EndedParts awaitEnd() {
+    <R> EndedParts<R> awaitEnd() {
       flush();
       var end = waitUntil(request().setMaxParallel(maxParallel), ReadBatchResponse::getEnded);
       var onRead = attempt.failures.watch(name, end.getFailed());
-      return new EndedParts(end, token -> calls.read(request().setPageToken(token)), mapper, onRead);
+      return new EndedParts<>(end, token -> calls.read(request().setPageToken(token)), this::readResult, onRead);
+    }
+
+    private <R> R readResult(BatchResult part) {
+      var type = otherResultTypes.getOrDefault(part.getName(), Objects.requireNonNullElse(resultType, Void.class));
+      return mapper.readResult(part.getResult(), type, "the result of part " + part.getName());
     }
 
     private void add(Job part) {

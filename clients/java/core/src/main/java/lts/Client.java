@@ -12,11 +12,13 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import lts.proto.*;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Submits, awaits and cancels jobs through gateways. Threads may share it. A call is repeated after transient errors
@@ -28,11 +30,13 @@ public final class Client implements AutoCloseable {
   /** Running workers, which need the connections until they have delivered their results. */
   final Set<Worker> workers;
   /** The application's mapper, or null. */
-  final Codec codec;
+  final @Nullable Codec codec;
   final Namespace namespace;
   /** The time of day, for ids and delays. Timeouts and leases do not use it. */
   final Clock clock;
-  private final UnaryOperator<NewJob> hooks;
+  private final UnaryOperator<NewJob<?>> hooks;
+  /** The group of jobs that name none, or empty. */
+  private final String group;
   private final long timeoutMs;
 
   /** Connects without TLS. {@code gateways} is host:port, or several of them with commas. */
@@ -41,23 +45,24 @@ public final class Client implements AutoCloseable {
   }
 
   public Client(String gateways, Access access) {
-    this(new Gateways(gateways, access), ConcurrentHashMap.newKeySet(), null, new Namespace(""), job -> job, 10_000,
+    this(new Gateways(gateways, access), ConcurrentHashMap.newKeySet(), null, new Namespace(""), job -> job, "", 10_000,
         Clock.systemUTC());
   }
 
-  private Client(Gateways gateways, Set<Worker> workers, Codec codec, Namespace namespace, UnaryOperator<NewJob> hooks, long timeoutMs,
-      Clock clock) {
+  private Client(Gateways gateways, Set<Worker> workers, @Nullable Codec codec, Namespace namespace, UnaryOperator<NewJob<?>> hooks,
+      String group, long timeoutMs, Clock clock) {
     this.gateways = gateways;
     this.workers = workers;
     this.codec = codec;
     this.namespace = namespace;
     this.hooks = hooks;
+    this.group = group;
     this.timeoutMs = timeoutMs;
     this.clock = clock;
   }
 
-  /** For integrations of frameworks: returns a client without a scheduler, whose calls throw an IllegalStateException. */
-  public static Client disabled(String reason) {
+  /** Returns a client without a scheduler, whose calls throw an IllegalStateException. */
+  static Client disabled(String reason) {
     var client = new Client("localhost:7400").withHook(job -> {
       throw new IllegalStateException(reason);
     });
@@ -68,38 +73,38 @@ public final class Client implements AutoCloseable {
 
   /** Returns a client on the same connections with another timeout for each call. The default is 10 s. */
   public Client withTimeout(Duration timeout) {
-    return new Client(gateways, workers, codec, namespace, hooks, Limits.millis("timeout", timeout), clock);
+    return new Client(gateways, workers, codec, namespace, hooks, group, Limits.millis("timeout", timeout), clock);
   }
 
   /** Returns a client on the same connections that uses this mapper, as do its workers. */
-  public Client withCodec(Codec mapper) {
-    return new Client(gateways, workers, mapper, namespace, hooks, timeoutMs, clock);
+  public Client withCodec(@Nullable Codec mapper) {
+    return new Client(gateways, workers, mapper, namespace, hooks, group, timeoutMs, clock);
   }
 
   /** Returns a client on the same connections that puts {@code name:} before each group, as do its workers. */
   public Client withNamespace(String name) {
-    return new Client(gateways, workers, codec, new Namespace(name), hooks, timeoutMs, clock);
+    return new Client(gateways, workers, codec, new Namespace(name), hooks, group, timeoutMs, clock);
   }
 
   /** Returns a client on the same connections that passes each new job and schedule through a hook, before its other hooks. */
-  public Client withHook(UnaryOperator<NewJob> hook) {
-    return new Client(gateways, workers, codec, namespace, job -> hooks.apply(hook.apply(job)), timeoutMs, clock);
+  public Client withHook(UnaryOperator<NewJob<?>> hook) {
+    return new Client(gateways, workers, codec, namespace, job -> hooks.apply(hook.apply(job)), group, timeoutMs, clock);
   }
 
   /** Returns a client on the same connections that submits jobs without a group to this one. */
-  public Client withGroup(String group) {
-    return withHook(job -> job.fields().getNodeGroup().isEmpty() ? job.with(fields -> fields.setNodeGroup(group)) : job);
+  public Client withGroup(String name) {
+    return new Client(gateways, workers, codec, namespace, hooks, name, timeoutMs, clock);
   }
 
   Client withClock(Clock time) {
-    return new Client(gateways, workers, codec, namespace, hooks, timeoutMs, time);
+    return new Client(gateways, workers, codec, namespace, hooks, group, timeoutMs, time);
   }
 
   /** Returns when the job is durable, or is the duplicate of a waiting one. After a transient error it may still run. */
-  public SubmitResult submit(NewJob job) {
+  public <R extends @Nullable Object> Run<R> submit(NewJob<R> job) {
     var request = SubmitJobRequest.newBuilder().setJob(build(job)).build();
     try {
-      return noted(request.getJob(), call(JobServiceGrpc.getSubmitJobMethod(), request).getResult());
+      return new Run<>(this, noted(request.getJob(), call(JobServiceGrpc.getSubmitJobMethod(), request).getResult()), job);
     } catch (LtsException error) {
       throw error.about(request.getJob().getInstanceId());
     }
@@ -109,18 +114,19 @@ public final class Client implements AutoCloseable {
    * Inserts a job into the table lts_submit, without a call to the scheduler. A relay submits it after the commit of the
    * connection. An invalid payload or name throws before the insert.
    *
-   * @return the id of the run. After a rollback, {@link Run#await} for it lasts until its timeout
+   * @return the run, for use after the commit. After a rollback, {@link Run#await} lasts until its timeout
    */
-  public String submitInTransaction(Connection connection, NewJob job) throws SQLException {
+  public <R extends @Nullable Object> Run<R> submitInTransaction(Connection connection, NewJob<R> job) throws SQLException {
     var fields = buildChecked(job);
     SubmitTable.insert(connection, fields);
     noteOnItsWay(fields, fields.getInstanceId());
-    return fields.getInstanceId();
+    return new Run<>(this, fields.getInstanceId(), job);
   }
 
-  /** Submits any number of jobs in few calls, and returns their results in order. Throws {@link BatchFailedException}. */
-  public List<SubmitResult> submitMany(Collection<NewJob> jobs) {
-    var all = jobs.stream().map(this::build).toList();
+  /** Submits any number of jobs in few calls, and returns their runs in order. Throws {@link BatchFailedException}. */
+  public <R extends @Nullable Object> List<Run<R>> submitMany(Collection<? extends NewJob<? extends R>> jobs) {
+    List<NewJob<? extends R>> given = List.copyOf(jobs);
+    var all = given.stream().map(this::build).toList();
     var results = new ArrayList<SubmitResult>();
     try {
       while (results.size() < all.size()) {
@@ -130,33 +136,56 @@ public final class Client implements AutoCloseable {
     } catch (LtsException error) {
       while (results.size() < all.size()) results.add(rejection(all.get(results.size()), error));
     }
-    var rejected = results.stream().filter(BatchFailedException::isRejected).toList();
-    if (!rejected.isEmpty()) throw new BatchFailedException(results, rejected);
-    return results;
+    var runs = new TreeMap<Integer, Run<R>>();
+    var errors = new TreeMap<Integer, LtsException>();
+    for (int at = 0; at < results.size(); at++) {
+      var result = results.get(at);
+      if (isRejected(result)) errors.put(at, LtsException.of(result));
+      else runs.put(at, new Run<>(this, result, given.get(at)));
+    }
+    if (!errors.isEmpty()) throw new BatchFailedException(errors, new TreeMap<>(runs));
+    return List.copyOf(runs.values());
   }
 
-  /** Returns the handle of a run from its stored id. It makes no call. */
-  public Run run(String id) {
-    return new Run(this, id, false);
+  /** Sends a message to the live run of the job's {@link NewJob#taskId task}, and starts the job first if none lives. */
+  public <R extends @Nullable Object> Run<R> sendOrStart(NewJob<R> job, String name, Object value) {
+    return sendOrStart(job, name, value, NewJob.newId(clock));
   }
 
-  /** Returns the handle of a submitted job. For a duplicate, that is the run which was there before. */
-  public Run run(SubmitResult submitted) {
-    var isIgnored = submitted.getOutcome() == SubmitOutcome.SUBMIT_OUTCOME_DUPLICATE_IGNORED;
-    return new Run(this, isIgnored ? submitted.getExistingInstanceId() : submitted.getInstanceId(), isIgnored || submitted.getResent());
+  /** The same with an id, which makes the message safe to send again: the run ignores a further one with this name and id. */
+  public <R extends @Nullable Object> Run<R> sendOrStart(NewJob<R> job, String name, Object value, String messageId) {
+    var message = SendMessageRequest.newBuilder().setName(name).setValue(mapper().textOf(value, "value")).setMessageId(messageId);
+    return new SendOrStart<>(this, job, message.build()).send();
+  }
+
+  /** Returns the handle of a run from its stored id. It makes no call. {@link Run#as} gives it the result of a type. */
+  public Run<String> run(String id) {
+    return new Run<>(this, id, NewJob.of("", ""));
+  }
+
+  /** Selects the runs of a type, to list, retry or cancel them. */
+  public <P, R extends @Nullable Object> RunFilter<P, R> runs(JobType<P, R> type) {
+    var filter = ListInstancesRequest.newBuilder().setNodeGroup(groupOf(type.template)).setType(type.name());
+    return new RunFilter<>(this, type, filter.build());
+  }
+
+  /** Selects the runs of all types in a group. Their payloads and results are texts. */
+  public RunFilter<String, String> runs(String group) {
+    var any = JobType.of(group, "", String.class).returns(String.class);
+    return new RunFilter<>(this, any, ListInstancesRequest.newBuilder().setNodeGroup(groupOf(any.template)).build());
   }
 
   /** Returns the newest run with a {@link NewJob#taskId}, which may have ended. */
-  public Optional<Run> runOfTask(String group, String taskId) {
+  public Optional<Run<String>> runOfTask(String group, String taskId) {
     return lookUp(GetInstanceRequest.newBuilder().setNodeGroup(group).setTaskId(taskId));
   }
 
   /** Returns the run that was submitted with a {@link NewJob#requestId}. */
-  public Optional<Run> runOfRequest(String group, String requestId) {
+  public Optional<Run<String>> runOfRequest(String group, String requestId) {
     return lookUp(GetInstanceRequest.newBuilder().setNodeGroup(group).setRequestId(requestId));
   }
 
-  private Optional<Run> lookUp(GetInstanceRequest.Builder name) {
+  private Optional<Run<String>> lookUp(GetInstanceRequest.Builder name) {
     var request = name.setWithoutPayload(true).build();
     return LtsException.unlessNotFound(() -> call(AdminServiceGrpc.getGetInstanceMethod(), request))
         .map(reply -> run(reply.getInstance().getInstanceId()));
@@ -172,7 +201,7 @@ public final class Client implements AutoCloseable {
 
   /** Receives the ends of jobs with {@link NewJob#feedbackTo} in the background. One receiver of the group gets each. */
   public ResultReceiver listen(String submitGroup, ResultListener listener) {
-    return new ResultReceiver(gateways, namespace.full(submitGroup), listener, new Json(codec, true));
+    return new ResultReceiver(this, namespace.full(submitGroup), listener);
   }
 
   /**
@@ -242,14 +271,18 @@ public final class Client implements AutoCloseable {
     return call(JobServiceGrpc.getSubmitJobsMethod(), request.build()).getResultsList();
   }
 
+  private static boolean isRejected(SubmitResult result) {
+    return result.getOutcome() == SubmitOutcome.SUBMIT_OUTCOME_REJECTED || result.getOutcome() == SubmitOutcome.SUBMIT_OUTCOME_NOT_OWNER;
+  }
+
   private static SubmitResult rejection(Job job, LtsException error) {
     var result = SubmitResult.newBuilder().setOutcome(SubmitOutcome.SUBMIT_OUTCOME_REJECTED).setInstanceId(job.getInstanceId());
-    result.setReason(error.reason()).setMessage(error.getMessage());
+    result.setReason(error.reason()).setMessage(error.getMessage().substring(error.reason().length() + 2));
     return result.setMayRepeat(error.isTransient()).setMayBeStored(error.isTransient()).build();
   }
 
   /** Returns a job for lts_submit, whose faults the scheduler would find only after the commit. */
-  Job buildChecked(NewJob job) {
+  Job buildChecked(NewJob<?> job) {
     var fields = namespace.addTo(ValidText.of(build(job)));
     JobChecks.check(fields);
     return fields;
@@ -272,8 +305,22 @@ public final class Client implements AutoCloseable {
     return error.reason().equals("INSTANCE_NOT_FOUND") && gateways.storedJobs.containsKey(id);
   }
 
-  Job build(NewJob given) {
-    var job = hooks.apply(given).written(codec);
+  Json mapper() {
+    return new Json(codec, true);
+  }
+
+  String groupOf(NewJob<?> job) {
+    var name = inGroup(job).fields().getNodeGroup();
+    if (name.isEmpty()) throw new IllegalArgumentException(job + " has no group; give its type one, or use client.withGroup");
+    return name;
+  }
+
+  private NewJob<?> inGroup(NewJob<?> job) {
+    return job.fields().getNodeGroup().isEmpty() ? job.with(fields -> fields.setNodeGroup(group)) : job;
+  }
+
+  Job build(NewJob<?> given) {
+    var job = hooks.apply(inGroup(given)).written(codec);
     var outer = JobContext.current().map(context -> context.task().getJob()).orElse(null);
     var inheritsTrace = outer != null && job.fields().getTraceParent().isEmpty();
     return (inheritsTrace ? job.trace(outer.getTraceParent(), outer.getTraceState()) : job).build(clock);
@@ -319,14 +366,14 @@ public final class Client implements AutoCloseable {
   }
 
   private Instance poll(Waits waits, String id, int waitMs, long until) {
-    var client = new Client(waits.gateways, workers, codec, namespace, hooks, until(until).timeoutMs, clock);
+    var client = new Client(waits.gateways, workers, codec, namespace, hooks, group, until(until).timeoutMs, clock);
     var request = nameOf(id).setFollowSubmit(true).setWithoutPayload(true).setWait((int) Math.min(waitMs, client.timeoutMs / 3));
     return client.call(AdminServiceGrpc.getGetInstanceMethod(), request.build()).getInstance();
   }
 
   /** Waits for the next items of a feed, on the connections of the waits. */
   ReadFeedResponse readFeed(ReadFeedRequest.Builder request) {
-    var client = new Client(gateways.waits().gateways, workers, codec, namespace, hooks, timeoutMs, clock);
+    var client = new Client(gateways.waits().gateways, workers, codec, namespace, hooks, group, timeoutMs, clock);
     return client.call(JobServiceGrpc.getReadFeedMethod(), request.setWait(Math.min(10_000, timeoutMs / 3)).build());
   }
 
@@ -335,7 +382,8 @@ public final class Client implements AutoCloseable {
   }
 
   private Client until(long deadline) {
-    return new Client(gateways, workers, codec, namespace, hooks, Math.min(timeoutMs, Math.max(200, deadline - Time.now())), clock);
+    long leftMs = Math.min(timeoutMs, Math.max(200, deadline - Time.now()));
+    return new Client(gateways, workers, codec, namespace, hooks, group, leftMs, clock);
   }
 
   static void pause(long millis) {

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Fetches and processes batches until a fetch is empty. Call {@link #run} in a runner; with shards, each shard fetches its own
@@ -21,19 +22,19 @@ public final class Dataflow<T> {
   /** Time that a database replica gets to show the marks of the last batch. */
   private static final long REFETCH_MS = 500;
 
-  private final Callable<? extends List<T>> fetch;
+  private final Callable<? extends @Nullable List<T>> fetch;
   private final Processor<T> processor;
   /** Null if items have no key. */
-  private final Function<? super T, ?> key;
+  private final @Nullable Function<? super T, ?> key;
 
-  private Dataflow(Callable<? extends List<T>> fetch, Processor<T> processor, Function<? super T, ?> key) {
+  private Dataflow(Callable<? extends @Nullable List<T>> fetch, Processor<T> processor, @Nullable Function<? super T, ?> key) {
     this.fetch = fetch;
     this.processor = processor;
     this.key = key;
   }
 
   /** {@code fetch} returns the next open items. An empty list or null means that none is left. */
-  public static <T> Dataflow<T> of(Callable<? extends List<T>> fetch, Processor<T> processor) {
+  public static <T> Dataflow<T> of(Callable<? extends @Nullable List<T>> fetch, Processor<T> processor) {
     return new Dataflow<>(fetch, processor, null);
   }
 

@@ -32,6 +32,14 @@ final class DurableAttempt {
     this.journal = journal;
   }
 
+  /** Returns a runner whose code may call steps. */
+  static Runner runnerOf(Runner code) {
+    return job -> {
+      job.durable = new DurableAttempt(job, job.newJournal.get());
+      return job.durable.run(code);
+    };
+  }
+
   /** Runs the code. What it throws after a halt is meant for hooks; the outcome is that of {@link #outcomeOr}. */
   Object run(Runner code) throws Exception {
     try {
@@ -65,8 +73,13 @@ final class DurableAttempt {
       var step = journal.begin(name);
       if (step.getState() != DURABLE_STEP_STATE_MAY_RUN) return decode(name, unlessFailed(step).getResult(), type);
       var settings = options.orElse(defaults);
-      var report = tryOnce(new StepTry(job, journal, name, settings), work, type);
-      unlessFailed(journal.record(report.setUndoes(settings.undoes)));
+      var stepTry = new StepTry(job, journal, name, settings);
+      var report = tryOnce(stepTry, work, type);
+      try {
+        unlessFailed(journal.record(report.setUndoes(settings.undoes)));
+      } catch (StepFailedException failed) {
+        throw (StepFailedException) failed.initCause(stepTry.error);
+      }
       return decode(name, report.getResult().getJson(), type);
     });
   }
@@ -82,7 +95,7 @@ final class DurableAttempt {
    * Runs a batch in each attempt, since the JobTracker knows its parts and their results. Its step stores only the number of failed
    * parts, so that a retry knows which steps have followed them.
    */
-  EndedParts runParts(String batch, Supplier<EndedParts> run) {
+  <R> EndedParts<R> runParts(String batch, Supplier<EndedParts<R>> run) {
     var name = JobChecks.isName(batch) ? nextStepOf(batch) : Journal.sendable(batch);
     return within(name, () -> {
       var step = unlessFailed(journal.begin(name));
@@ -207,7 +220,7 @@ final class DurableAttempt {
   }
 
   /** A stop ends the wait for parts with an exception, which must not look like a failure. */
-  private EndedParts runBatch(Supplier<EndedParts> run) {
+  private <R> EndedParts<R> runBatch(Supplier<EndedParts<R>> run) {
     try {
       return run.get();
     } catch (RuntimeException error) {
@@ -216,7 +229,7 @@ final class DurableAttempt {
     }
   }
 
-  private void recordBatch(String name, String batch, EndedParts ended) {
+  private void recordBatch(String name, String batch, EndedParts<?> ended) {
     var result = StepResult.newBuilder().setJson("{\"failed\":" + ended.end.getFailed() + "}");
     var unread = job.attempt.failures.isUnread(batch) ? batch : "";
     unlessFailed(journal.record(StepItem.newBuilder().setName(name).setResult(result).setUnreadBatch(unread)));

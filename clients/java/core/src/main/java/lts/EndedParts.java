@@ -1,23 +1,24 @@
 package lts;
 
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import lts.proto.BatchResult;
 import lts.proto.ReadBatchResponse;
+import org.jspecify.annotations.NonNull;
+import org.jspecify.annotations.Nullable;
 
 /** A batch whose parts have all ended. Failed ones fail the run, unless its runner calls {@link #failed} or {@link #results()}. */
-public final class EndedParts {
+public final class EndedParts<R extends @Nullable Object> {
   final ReadBatchResponse end;
   private final Function<String, ReadBatchResponse> readPage;
-  private final Json mapper;
+  private final Function<BatchResult, R> readResult;
   private final Runnable onRead;
 
-  EndedParts(ReadBatchResponse end, Function<String, ReadBatchResponse> readPage, Json mapper, Runnable onRead) {
+  EndedParts(ReadBatchResponse end, Function<String, ReadBatchResponse> readPage, Function<BatchResult, R> readResult, Runnable onRead) {
     this.end = end;
     this.readPage = readPage;
-    this.mapper = mapper;
+    this.readResult = readResult;
     this.onRead = onRead;
   }
 
@@ -28,26 +29,27 @@ public final class EndedParts {
   }
 
   /** Throws {@link DoNotRetry}, with the first error, unless all parts have succeeded. */
-  public EndedParts requireSuccess() {
+  public EndedParts<R> requireSuccess() {
     if (failed() == 0) return this;
-    var first = results().filter(part -> !part.succeeded()).findFirst();
-    var example = first.map(part -> "; the first is " + part.name() + ": " + part.message()).orElse("");
+    var first = ends().filter(part -> !part.getSucceeded()).findFirst();
+    var example = first.map(part -> "; the first is " + part.getName() + ": " + part.getResult()).orElse("");
     throw new DoNotRetry(failed() + (failed() == 1 ? " part" : " parts") + " did not succeed" + example);
   }
 
   /** The ends of all parts, in the order in which their names were first stored. They are read page by page. */
-  public Stream<PartResult> results() {
+  public Stream<PartResult<R>> results() {
     onRead.run();
-    return Stream.iterate(end, Objects::nonNull, page -> page.getNextPageToken().isEmpty() ? null : readPage.apply(page.getNextPageToken()))
-        .skip(1)
-        .flatMap(page -> page.getResultsList().stream())
-        .map(part -> new PartResult(part, mapper));
+    return ends().map(part -> new PartResult<>(part.getName(), part.getInstanceId(), part.getSucceeded(), part.getResult(),
+        part.getSucceeded() ? readResult.apply(part) : null));
   }
 
   /** What the runners have returned, in that order. Throws as {@link #requireSuccess} does. */
-  public <R> List<R> results(Class<R> type) {
-    var values = new ArrayList<R>();
-    requireSuccess().results().forEachOrdered(part -> values.add(part.result(type)));
-    return values;
+  public List<R> results(Class<@NonNull R> type) {
+    return requireSuccess().results().map(PartResult::result).toList();
+  }
+
+  private Stream<BatchResult> ends() {
+    if (end.getNextPageToken().isEmpty()) return Stream.empty();
+    return Pages.of(end.getNextPageToken(), readPage, ReadBatchResponse::getNextPageToken).flatMap(page -> page.getResultsList().stream());
   }
 }

@@ -38,7 +38,7 @@ final class HeldAttempt {
   volatile ExtendTaskRequest extension;
   /** Time from which the current lease counts. */
   volatile long renewedAt;
-  /** Whether the executor has got the attempt. */
+  /** Whether the attempt has its thread. */
   volatile boolean isStarted;
   /** Whether the tracker has answered the end. */
   volatile boolean isReleased;
@@ -108,7 +108,7 @@ final class HeldAttempt {
       outcome = Outcomes.perform(runner, job);
     } finally {
       synchronized (this) {
-        // The next attempt on this thread must not get the interrupt.
+        // An interrupt would close the sockets of the log.
         Thread.interrupted();
         thread = null;
         var advice = job.hasReturned && stop != Stop.CANCELLED ? "; " + Outcomes.DONE_ADVICE : "";

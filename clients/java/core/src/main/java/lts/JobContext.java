@@ -1,6 +1,7 @@
 package lts;
 
 import com.google.gson.JsonPrimitive;
+import java.lang.System.Logger.Level;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;
@@ -18,6 +19,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import lts.proto.*;
+import org.jspecify.annotations.Nullable;
 
 /** One attempt of a job, as its runner gets it. Any thread may use it. */
 public final class JobContext {
@@ -26,7 +28,7 @@ public final class JobContext {
 
   /** The work of a durable step. {@code key} is its idempotency key, which is the same in all tries. */
   @FunctionalInterface
-  public interface StepWork<T> {
+  public interface StepWork<T extends @Nullable Object> {
     T run(String key) throws Exception;
   }
 
@@ -48,10 +50,12 @@ public final class JobContext {
   volatile boolean isMarkedDone;
   /** The error with which {@link #argument} has refused the payload, or null. */
   volatile RuntimeException payloadError;
+  /** The declared result, for the {@link Codec}. Unless it is Object, a result that cannot be written fails the run. */
   volatile Type resultType = Object.class;
   /** Null in a {@link TestJob}. */
   volatile Supplier<Batches> newBatches;
   volatile Supplier<Journal> newJournal;
+  volatile Consumer<RestKeyRequest> keyRests = request -> {};
   /** Null unless the runner is durable. */
   volatile DurableAttempt durable;
 
@@ -117,7 +121,7 @@ public final class JobContext {
   }
 
   public <T> Optional<T> signal(String name, Class<T> type) {
-    return signal(name).map(text -> mapper().readResult(text, type, "the signal " + name));
+    return signal(name).map(text -> mapper().<T>readResult(text, type, "the signal " + name));
   }
 
   /** What an earlier step has returned, if that has run. For a list, give the class of an array. */
@@ -143,24 +147,18 @@ public final class JobContext {
   }
 
   /** The payload as the client's mapper reads it, or null if it is empty. */
-  public <T> T json(Class<T> type) {
+  public <T> @Nullable T json(Class<T> type) {
     return mapper().read(text(), type);
   }
 
   /**
-   * The payload as the argument of a typed runner. A String also takes a text that is no JSON string. Call it before any work:
-   * if its error ends the attempt, the job goes to other workers.
+   * The payload as the argument of a typed runner, which may drop the {@link JobType#removed removed} members. A String also takes a
+   * text that is no JSON string. Call it before any work: if its error ends the attempt, the job goes to other workers.
    */
-  public Object argument(Type type) {
-    return argument(type, List.of());
-  }
-
-  /** As {@link #argument(Type)}, for a runner that may drop the {@link JobType#removed removed} members. "*" stands for all. */
-  public Object argument(Type type, Collection<String> removed) {
+  @Nullable Object argument(Type type, Collection<String> removed) {
     if (type == Void.class) return null;
     var text = text();
-    var isQuoted = task().getJob().getContentType().startsWith("application/json") && text.startsWith("\"");
-    if (type == String.class && !isQuoted) return text;
+    if (type == String.class && !Payloads.isQuoted(task().getJob())) return text;
     try {
       Payloads.check(mapper(), text, type, task().getJob().getWholePayload(), removed);
       return mapper().read(text, type);
@@ -168,14 +166,6 @@ public final class JobContext {
       payloadError = error;
       return itemAsText(type).orElseThrow(() -> error);
     }
-  }
-
-  /**
-   * Names the generic type of the runner's result for the {@link Codec}, so that subtypes in its collections keep their ids. Unless
-   * the type is {@code Object}, a result that cannot be written then fails the run without a retry.
-   */
-  public void declareResult(Type type) {
-    resultType = type;
   }
 
   /** A step gets a string item or result without its quotes, which a mapper needs for a UUID, a date or an enum. */
@@ -206,7 +196,7 @@ public final class JobContext {
   }
 
   /** A job without shards is number 0 of 1. */
-  public Shard shard() {
+  private Shard shard() {
     return task().getJob().hasShard() ? task().getJob().getShard() : Shard.newBuilder().setCount(1).build();
   }
 
@@ -228,16 +218,11 @@ public final class JobContext {
    * Runs one other job, waits without a slot, and returns its result. It is {@link #runParts(String, Iterable)} with one part, under
    * the name of that part. Throws {@link PartFailedException}.
    */
-  public <R> R runPart(JobPart part, Class<R> resultType) {
+  public <R extends @Nullable Object> R runPart(JobPart<R> part) {
     var ends = runParts(part.name(), List.of(part)).results().limit(2).toList();
     if (ends.size() != 1) throw new DoNotRetry("part " + part.name() + " has the name of a batch; give it another name");
     if (!ends.getFirst().succeeded()) throw new PartFailedException(ends.getFirst());
-    return ends.getFirst().result(resultType);
-  }
-
-  /** Runs one other job whose result is not needed. */
-  public void runPart(JobPart part) {
-    runPart(part, Void.class);
+    return ends.getFirst().result();
   }
 
   /**
@@ -247,32 +232,36 @@ public final class JobContext {
    * @param name the name of this batch within the run
    * @param parts is read while the first parts already run
    */
-  public EndedParts runParts(String name, Iterable<JobPart> parts) {
+  public <R extends @Nullable Object> EndedParts<R> runParts(String name, Iterable<? extends JobPart<? extends R>> parts) {
     return runBatch(name, parts.iterator(), sizeOf(parts), 0);
   }
 
   /** As {@link #runParts(String, Iterable)}, with at most {@code maxParallel} parts that have begun and not ended. */
-  public EndedParts runParts(String name, Iterable<JobPart> parts, int maxParallel) {
+  public <R extends @Nullable Object> EndedParts<R> runParts(String name, Iterable<? extends JobPart<? extends R>> parts, int maxParallel) {
+    return runBatch(name, parts.iterator(), sizeOf(parts), checkedParallel(maxParallel));
+  }
+
+  public <R extends @Nullable Object> EndedParts<R> runParts(String name, Stream<? extends JobPart<? extends R>> parts) {
+    try (parts) {
+      return runBatch(name, parts.iterator(), 0, 0);
+    }
+  }
+
+  public <R extends @Nullable Object> EndedParts<R> runParts(String name, Stream<? extends JobPart<? extends R>> parts, int maxParallel) {
+    try (parts) {
+      return runBatch(name, parts.iterator(), 0, checkedParallel(maxParallel));
+    }
+  }
+
+  private static int checkedParallel(int maxParallel) {
     if (maxParallel < 1 || maxParallel > Batches.MAX_PARALLEL)
       throw new IllegalArgumentException("maxParallel is " + maxParallel + "; give 1 to " + Batches.MAX_PARALLEL);
-    return runBatch(name, parts.iterator(), sizeOf(parts), maxParallel);
+    return maxParallel;
   }
 
-  public EndedParts runParts(String name, Stream<JobPart> parts) {
-    try (parts) {
-      return runParts(name, parts::iterator);
-    }
-  }
-
-  public EndedParts runParts(String name, Stream<JobPart> parts, int maxParallel) {
-    try (parts) {
-      return runParts(name, parts::iterator, maxParallel);
-    }
-  }
-
-  private EndedParts runBatch(String name, Iterator<JobPart> parts, int size, int maxParallel) {
+  private <R> EndedParts<R> runBatch(String name, Iterator<? extends JobPart<?>> parts, int size, int maxParallel) {
     if (newBatches == null) throw new IllegalStateException("runParts needs a scheduler; test it with a TestServer or @LtsTest");
-    Supplier<EndedParts> run = () -> batches().run(name, parts, size, maxParallel, durable != null);
+    Supplier<EndedParts<R>> run = () -> batches().run(name, parts, size, maxParallel, durable != null);
     return durable == null ? run.get() : durable.runParts(name, run);
   }
 
@@ -288,8 +277,8 @@ public final class JobContext {
     return batches;
   }
 
-  private static int sizeOf(Iterable<JobPart> parts) {
-    return parts instanceof Collection<JobPart> all ? all.size() : 0;
+  private static int sizeOf(Iterable<?> parts) {
+    return parts instanceof Collection<?> all ? all.size() : 0;
   }
 
   /**
@@ -466,19 +455,38 @@ public final class JobContext {
     }
   }
 
+  /** Lets no job with this job's {@link NewJob#key key} start for so long, as after a rate limit of its API. The attempt goes on. */
+  public void restKey(Duration length) {
+    if (durable != null && durable.isReplaying()) return;
+    var request = RestKeyRequest.newBuilder().setInstanceId(runId()).setNodeGroup(task().getJob().getNodeGroup());
+    keyRests.accept(request.setFencingToken(task().getFencingToken()).setDelay(Limits.millis("length", length)).build());
+  }
+
+  /**
+   * For hooks: whether what the runner has thrown is a failure. It is none if the run sleeps, waits, has asked for {@link RetryLater},
+   * is cancelled, or goes to another worker.
+   */
+  public boolean isFailure(Throwable thrown) {
+    var stop = attempt.stopReason();
+    if (stop != null) return stop == HeldAttempt.Stop.TIMEOUT;
+    var error = Outcomes.unwrapped(thrown);
+    return !(error instanceof Sleep || error instanceof RetryLater || error instanceof RunSuspended
+        || error instanceof Payloads.UnknownMembers);
+  }
+
   /** Adds a line to the log of the run. It never blocks. */
   public void log(String text) {
-    log(LogLevel.LOG_LEVEL_INFO, text);
+    log(Level.INFO, text);
   }
 
   /** Adds a warning to the log of the run. */
   public void warn(String text) {
-    log(LogLevel.LOG_LEVEL_WARN, text);
+    log(Level.WARNING, text);
   }
 
-  public void log(LogLevel level, String text) {
+  public void log(Level level, String text) {
     if (durable != null && durable.isReplaying()) return;
-    var line = LogLine.newBuilder().setAt(clock.millis()).setLevel(level);
+    var line = LogLine.newBuilder().setAt(clock.millis()).setLevel(RunLogLine.toContract(level));
     logs.accept(line.setText(Limits.cut(text, Limits.TEXT_LENGTH)).build());
   }
 
@@ -488,7 +496,7 @@ public final class JobContext {
     attempt.extension = report.setText(Limits.cut(text, 1_024)).build();
   }
 
-  /** Throws a CancellationException if the work must stop. It is for code that no interrupt reaches, such as JDBC. */
+  /** Throws a CancellationException if the work must stop. It is for code that no interrupt reaches, such as a computation. */
   public void throwIfStopped() {
     if (attempt.mustStop()) throw new CancellationException(attempt + " must stop");
     currentTry().ifPresent(StepTry::throwIfTimedOut);

@@ -15,10 +15,6 @@ public final class JobFailedException extends RuntimeException {
 
   /** The state and the error of the run. */
   public RunInfo info() {
-    return new RunInfo(run);
-  }
-
-  public Instance run() {
-    return run;
+    return RunInfo.of(run);
   }
 }

@@ -1,11 +1,13 @@
 package lts;
 
+import org.jspecify.annotations.Nullable;
+
 /** A part for {@link JobContext#runPart} or {@link JobContext#runParts}, from {@link JobType#part}. */
-public final class JobPart {
-  final NewJob job;
+public final class JobPart<R extends @Nullable Object> {
+  final NewJob<R> job;
   private final String name;
 
-  JobPart(String name, NewJob job) {
+  JobPart(String name, NewJob<R> job) {
     if (!JobChecks.isName(name)) throw new IllegalArgumentException(JobChecks.nameRefusal("a part", name));
     this.name = name;
     this.job = job;

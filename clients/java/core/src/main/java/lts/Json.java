@@ -19,6 +19,8 @@ import java.net.URI;
 import java.net.URL;
 import java.sql.Timestamp;
 import java.time.*;
+import java.time.Instant;
+import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeParseException;
 import java.time.temporal.TemporalAccessor;
@@ -31,6 +33,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Converts values to and from JSON.
@@ -38,7 +41,7 @@ import java.util.UUID;
  * @param codec the application's mapper, or null for the built-in one
  * @param isTyped whether the built-in one writes decimals as texts and times as RFC 3339, which all languages read exactly
  */
-record Json(Codec codec, boolean isTyped) {
+record Json(@Nullable Codec codec, boolean isTyped) {
   private static final int MAX_DEPTH = 100;
   private static final JsonDeserializer<Object> ISO_TEXT = (json, type, context) -> {
     try {
@@ -82,10 +85,18 @@ record Json(Codec codec, boolean isTyped) {
   }
 
   /** Reads what a runner has returned, of which a text is stored as it is. Throws {@link DoNotRetry} if it was truncated. */
-  <T> T readResult(String text, Class<T> type, String name) {
+  @SuppressWarnings("unchecked")
+  <T> T readResult(String text, Type type, String name) {
     if (Limits.isTruncatedResult(text)) throw new DoNotRetry(name + " was truncated; store large data elsewhere");
-    if (type == String.class) return type.cast(text);
-    return type == Void.class ? null : read(text, type);
+    if (type == String.class) return (T) text;
+    if (type == Void.class) return null;
+    try {
+      return read(text, type);
+    } catch (RuntimeException error) {
+      // A runner whose result is Object or CharSequence may have returned a text.
+      if (type instanceof Class<?> declared && declared.isInstance(text)) return (T) text;
+      throw error;
+    }
   }
 
   /** Returns a text as it is, and any other value as JSON. */

@@ -5,6 +5,8 @@ import io.grpc.Status;
 import java.security.cert.CertificateException;
 import java.util.Optional;
 import java.util.function.Supplier;
+import lts.proto.SubmitResult;
+import org.jspecify.annotations.Nullable;
 
 /** A refusal or a failed call. */
 public final class LtsException extends RuntimeException {
@@ -15,7 +17,7 @@ public final class LtsException extends RuntimeException {
   private final boolean isTransient;
   private String instanceId = "";
 
-  LtsException(String reason, String message, boolean isTransient, Throwable cause) {
+  LtsException(String reason, String message, boolean isTransient, @Nullable Throwable cause) {
     super(reason + ": " + message, cause);
     this.reason = reason;
     this.isTransient = isTransient;
@@ -37,6 +39,12 @@ public final class LtsException extends RuntimeException {
       default -> false;
     };
     return new LtsException(reason, status.getDescription(), isTransient, error);
+  }
+
+  /** Returns the error of a job that a batch has not confirmed. */
+  static LtsException of(SubmitResult rejected) {
+    var isTransient = rejected.getMayRepeat() || rejected.getMayBeStored();
+    return new LtsException(rejected.getReason(), rejected.getMessage(), isTransient, null).about(rejected.getInstanceId());
   }
 
   /** Returns the reply of a call, or nothing if the run or schedule that it names does not exist. */

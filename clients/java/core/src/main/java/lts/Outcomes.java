@@ -17,7 +17,6 @@ import java.util.stream.Stream;
 import lts.proto.AttemptOutcome;
 import lts.proto.EndCause;
 import lts.proto.EndTaskRequest;
-import lts.proto.LogLevel;
 
 /** Calls a runner, and turns what it returns or throws into an outcome. */
 final class Outcomes {
@@ -160,7 +159,7 @@ final class Outcomes {
   }
 
   private static void warn(JobContext job, String text) {
-    job.log(LogLevel.LOG_LEVEL_WARN, text);
+    job.warn(text);
     Log.write(System.Logger.Level.WARNING, job.attempt + ": " + text);
   }
 }

@@ -17,13 +17,13 @@ final class PartEncoder {
   }
 
   /** Whether the part runs in another group than its run. */
-  boolean isElsewhere(JobPart part) {
+  boolean isElsewhere(JobPart<?> part) {
     var group = part.job.fields().getNodeGroup();
     return !group.isEmpty() && !client.namespace.full(group).equals(task.getJob().getNodeGroup());
   }
 
   /** {@code batchNumber} counts the batches of the attempt from 1. {@code maxParallel} is 0 without a limit. */
-  Job encode(JobPart part, String batch, int batchNumber, int maxParallel) {
+  Job encode(JobPart<?> part, String batch, int batchNumber, int maxParallel) {
     var run = task.getJob();
     var job = part.job.inner(client.codec).toBuilder();
     var stored = isElsewhere(part) ? proxyOf(job) : job;

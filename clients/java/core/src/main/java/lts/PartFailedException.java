@@ -7,7 +7,7 @@ public final class PartFailedException extends RuntimeException {
   private final String part;
   private final String runId;
 
-  PartFailedException(PartResult end) {
+  PartFailedException(PartResult<?> end) {
     super("part " + end.name() + " failed: " + end.message());
     part = end.name();
     runId = end.runId();

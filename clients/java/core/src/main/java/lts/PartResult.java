@@ -1,38 +1,18 @@
 package lts;
 
-import lts.proto.BatchResult;
+import org.jspecify.annotations.Nullable;
 
-/** The end of one part. */
-public final class PartResult {
-  private final BatchResult part;
-  private final Json mapper;
-
-  PartResult(BatchResult part, Json mapper) {
-    this.part = part;
-    this.mapper = mapper;
-  }
-
-  public String name() {
-    return part.getName();
-  }
-
-  /** The id of the part in this run. A rerun has new ids, so build no name or payload from it. */
-  public String runId() {
-    return part.getInstanceId();
-  }
-
-  public boolean succeeded() {
-    return part.getSucceeded();
-  }
-
-  /** The result as text, or the error, which is truncated at 64 KiB. */
-  public String message() {
-    return part.getResult();
-  }
-
-  /** What the runner has returned. Throws {@link DoNotRetry} if the part has not succeeded, or if its result was truncated. */
-  public <R> R result(Class<R> type) {
-    if (!succeeded()) throw new DoNotRetry("part " + name() + " did not succeed: " + message());
-    return mapper.readResult(message(), type, "the result of part " + name());
+/**
+ * The end of one part.
+ *
+ * @param runId the id of the part in this run. A rerun has new ids, so build no name or payload from it
+ * @param message the result as text, or the error, which is truncated at 64 KiB
+ */
+public record PartResult<R extends @Nullable Object>(String name, String runId, boolean succeeded, String message, R result) {
+  /** What the runner has returned. Throws {@link DoNotRetry} if the part has not succeeded. */
+  @Override
+  public R result() {
+    if (!succeeded) throw new DoNotRetry("part " + name + " did not succeed: " + message);
+    return result;
   }
 }

@@ -4,6 +4,8 @@ import java.lang.reflect.Type;
 import java.util.Collection;
 import java.util.List;
 import java.util.stream.Stream;
+import lts.proto.Instance;
+import lts.proto.Job;
 
 /** Holds the payloads of typed jobs to the members of their types. */
 final class Payloads {
@@ -54,6 +56,22 @@ final class Payloads {
     if (!found.lacking.isEmpty())
       throw new IllegalArgumentException("the payload does not fit " + type.getTypeName() + ": it lacks " + String.join(", ", found.lacking)
           + ", and has the unknown " + String.join(", ", unknown));
+  }
+
+  /** Whether the payload is a JSON string. Any other is the value of a String as it is. */
+  static boolean isQuoted(Job job) {
+    return job.getContentType().startsWith("application/json") && !job.getPayload().isEmpty() && job.getPayload().byteAt(0) == '"';
+  }
+
+  /** Reads the payload of a stored job, without a check of its members. */
+  static <P> P read(Json mapper, Instance run, Class<P> type) {
+    if (type == Void.class) return null;
+    if (run.getErased() || run.getJobIncomplete())
+      throw new IllegalStateException("the payload of run " + run.getInstanceId() + " is erased, or this caller may not see it");
+    var job = run.getJob();
+    var text = job.getPayload().toStringUtf8();
+    if (type == String.class && !isQuoted(job)) return type.cast(text);
+    return mapper.read(text, type);
   }
 
   /** A mapper may read more than its shapes say. */

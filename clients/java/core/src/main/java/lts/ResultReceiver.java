@@ -34,16 +34,16 @@ public final class ResultReceiver implements AutoCloseable {
   private final Gateways gateways;
   private final FeedbackHello hello;
   private final ResultListener listener;
-  private final Json mapper;
+  private final Client client;
   private final ExecutorService executor = Executors.newCachedThreadPool(work -> Session.thread("result", true, work));
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private volatile boolean isClosed;
   private int failures;
 
-  ResultReceiver(Gateways gateways, String group, ResultListener listener, Json mapper) {
-    this.gateways = gateways;
+  ResultReceiver(Client client, String group, ResultListener listener) {
+    gateways = client.gateways;
     this.listener = listener;
-    this.mapper = mapper;
+    this.client = client;
     hello = FeedbackHello.newBuilder().setSubmitNodeGroup(group).setClientId("java-" + NewJob.newId()).setMaxInFlight(SLOTS).build();
     gateways.receivers.add(this);
     Session.thread("feedback", false, this::run).start();
@@ -116,7 +116,7 @@ public final class ResultReceiver implements AutoCloseable {
     failedIds.remove(result.getFeedbackId());
     hasHandled.set(true);
     try {
-      listener.onResult(new RunResult(result, mapper));
+      listener.onResult(RunResult.of(result, client));
       return FeedbackAck.newBuilder().addFeedbackIds(result.getFeedbackId()).build();
     } catch (Throwable error) {
       if (failedIds.size() < MAX_FAILED_IDS) failedIds.add(result.getFeedbackId());

@@ -2,9 +2,10 @@ package lts;
 
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
+import org.jspecify.annotations.Nullable;
 
-/** Names the generic type of a step's result, as in {@code new ResultType<List<Receipt>>() {}}. */
-public abstract class ResultType<T> {
+/** Names the generic type of the result of a job or a durable step, as in {@code new ResultType<List<Receipt>>() {}}. */
+public abstract class ResultType<T extends @Nullable Object> {
   final Type type;
 
   protected ResultType() {

@@ -4,7 +4,6 @@ import java.util.logging.Handler;
 import java.util.logging.Level;
 import java.util.logging.LogRecord;
 import java.util.logging.SimpleFormatter;
-import lts.proto.LogLevel;
 
 /** Copies what runners log with java.util.logging to the logs of their runs. */
 public final class RunLogHandler extends Handler {
@@ -27,9 +26,9 @@ public final class RunLogHandler extends Handler {
   @Override
   public void close() {}
 
-  private static LogLevel levelOf(int value) {
-    if (value >= Level.SEVERE.intValue()) return LogLevel.LOG_LEVEL_ERROR;
-    if (value >= Level.WARNING.intValue()) return LogLevel.LOG_LEVEL_WARN;
-    return value >= Level.INFO.intValue() ? LogLevel.LOG_LEVEL_INFO : LogLevel.LOG_LEVEL_DEBUG;
+  private static System.Logger.Level levelOf(int value) {
+    if (value >= Level.SEVERE.intValue()) return System.Logger.Level.ERROR;
+    if (value >= Level.WARNING.intValue()) return System.Logger.Level.WARNING;
+    return value >= Level.INFO.intValue() ? System.Logger.Level.INFO : System.Logger.Level.DEBUG;
   }
 }

@@ -2,62 +2,49 @@ package lts;
 
 import java.time.Instant;
 import lts.proto.JobResult;
+import org.jspecify.annotations.Nullable;
 
-/** The end of a run, as a {@link ResultListener} gets it. */
-public final class RunResult {
-  private final JobResult result;
-  private final Json mapper;
-
-  RunResult(JobResult result, Json mapper) {
-    this.result = result;
-    this.mapper = mapper;
+/**
+ * The end of a run, as a {@link ResultListener} gets it.
+ *
+ * @param type the name of the job's type
+ * @param state SUCCEEDED, FAILED, CANCELLED or LOST
+ * @param message the result as text, or the error of the last attempt
+ */
+public record RunResult(Run<String> run, String taskId, String type, JobState state, String message, Instant endedAt) {
+  static RunResult of(JobResult result, Client client) {
+    return new RunResult(client.run(result.getInstanceId()), result.getTaskId(), JobType.nameOf(result.getType()),
+        JobState.of(result.getState()), result.getMessage(), Instant.ofEpochMilli(result.getEndedAt()));
   }
 
   /** The id of the run, which is the same in each delivery. */
   public String runId() {
-    return result.getInstanceId();
-  }
-
-  public String taskId() {
-    return result.getTaskId();
-  }
-
-  /** The name of the job's type. */
-  public String type() {
-    return JobType.nameOf(result.getType());
+    return run.id();
   }
 
   /** Whether the job has this type. */
-  public boolean is(JobType<?> jobType) {
-    return type().equals(jobType.name());
-  }
-
-  /** SUCCEEDED, FAILED, CANCELLED or LOST. */
-  public JobState state() {
-    return JobState.of(result.getState());
+  public boolean is(JobType<?, ?> jobType) {
+    return type.equals(jobType.name());
   }
 
   public boolean succeeded() {
-    return state() == JobState.SUCCEEDED;
+    return state == JobState.SUCCEEDED;
   }
 
-  /** The result as text, or the error of the last attempt. */
-  public String message() {
-    return result.getMessage();
+  /** What the runner has returned. For a workflow, give the type of its last step. Throws unless the run has succeeded. */
+  public <R extends @Nullable Object> R result(JobType<?, R> jobType) {
+    if (!succeeded()) throw new IllegalStateException("run " + runId() + " has no result, because it ended " + state);
+    return run.as(jobType).read(type, message);
   }
 
-  /** What the runner has returned. Throws an IllegalStateException unless the run has succeeded. */
-  public <R> R result(Class<R> type) {
-    if (!succeeded()) throw new IllegalStateException("run " + runId() + " has no result, because it ended " + state());
-    return mapper.readResult(message(), type, "the result of run " + runId());
+  /** Reads the payload from the scheduler, as {@link Run#payload} does. */
+  public <P> P payload(JobType<P, ?> jobType) {
+    return run.payload(jobType);
   }
 
-  public Instant endedAt() {
-    return Instant.ofEpochMilli(result.getEndedAt());
-  }
-
+  /** Leaves out the result, which may be confidential. */
   @Override
   public String toString() {
-    return "RunResult[runId=" + runId() + ", type=" + type() + ", state=" + state() + "]";
+    return "RunResult[runId=" + runId() + ", type=" + type + ", state=" + state + "]";
   }
 }

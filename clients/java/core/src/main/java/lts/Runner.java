@@ -1,5 +1,7 @@
 package lts;
 
+import org.jspecify.annotations.Nullable;
+
 /** The code of a job with its hooks, as a {@link Hook} gets it. Its thread is interrupted when the attempt must stop. */
 @FunctionalInterface
 public interface Runner {
@@ -8,5 +10,5 @@ public interface Runner {
    *
    * @return null, a text, a value as for {@link NewJob#json}, or a Future or CompletionStage of these
    */
-  Object run(JobContext job) throws Exception;
+  @Nullable Object run(JobContext job) throws Exception;
 }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import java.lang.System.Logger.Level;
 import java.util.Collection;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import lts.proto.*;
@@ -27,7 +28,7 @@ public final class ScheduleClient {
   }
 
   /** Makes a schedule exist as given, also after a delete. A suspended one stays suspended. The job needs a task id and times. */
-  public Change put(NewJob schedule) {
+  public Change put(NewJob<?> schedule) {
     var job = client.build(schedule);
     if (!client.namespace.full(job.getNodeGroup()).equals(client.namespace.full(group)))
       throw new IllegalArgumentException("the job is of group " + job.getNodeGroup() + ", but these are the schedules of " + group);
@@ -57,12 +58,12 @@ public final class ScheduleClient {
   }
 
   /** Starts one more run now, also of a suspended schedule. */
-  public Run trigger(String taskId) {
+  public Run<String> trigger(String taskId) {
     return trigger(TriggerScheduleRequest.newBuilder().setTaskId(taskId));
   }
 
   /** Starts one more run now, with another payload. A text goes as it is, and any other value as JSON. */
-  public Run trigger(String taskId, Object payload) {
+  public Run<String> trigger(String taskId, Object payload) {
     return trigger(withPayload(taskId, payload));
   }
 
@@ -75,12 +76,31 @@ public final class ScheduleClient {
   }
 
   /** Like {@link #trigger(String, Object)}, for a schedule that runs each data period once. */
-  public Run trigger(String taskId, Object payload, Coverage coverage) {
+  public Run<String> trigger(String taskId, Object payload, Coverage coverage) {
     return trigger(withPayload(taskId, payload).setSample(coverage == Coverage.SAMPLE).setWholePeriod(coverage == Coverage.WHOLE_PERIOD));
   }
 
+  /** Runs one {@link NewJob#period period} now, also if it has succeeded. It is named as in 2026-12, 2026-12-31 or 2026-12-31T23. */
+  public Run<String> triggerPeriod(String taskId, String period) {
+    var request = ListPeriodsRequest.newBuilder().setNodeGroup(group).setTaskId(taskId).setPeriod(period).build();
+    var periods = client.call(ScheduleServiceGrpc.getListPeriodsMethod(), request).getPeriodsList();
+    if (period.isEmpty() || periods.size() != 1)
+      throw new IllegalArgumentException("\"" + period + "\" is not one period of the schedule " + taskId + "; for several, use backfill");
+    long time = periods.getFirst().getScheduledTime();
+    if (time == 0) throw new LtsException("INVALID_ARGUMENT", "the period " + period + " of " + taskId + " is not due yet", false, null);
+    return trigger(TriggerScheduleRequest.newBuilder().setTaskId(taskId).setScheduledTime(time));
+  }
+
+  /** Runs those of some periods that have not succeeded, and returns the new runs. A range has both ends, as in 2026-10..2026-12. */
+  public List<Run<String>> backfill(String taskId, String periods) {
+    var request = BackfillScheduleRequest.newBuilder().setNodeGroup(group).setTaskId(taskId).setPeriod(periods).build();
+    var reply = client.call(ScheduleServiceGrpc.getBackfillScheduleMethod(), request);
+    reply.getWarningsList().forEach(warning -> Log.write(Level.WARNING, "schedule " + taskId + ": " + warning));
+    return reply.getInstanceIdsList().stream().map(client::run).toList();
+  }
+
   private TriggerScheduleRequest.Builder withPayload(String taskId, Object payload) {
-    var text = ValidText.mended(new Json(client.codec, true).textOf(payload, "payload"));
+    var text = ValidText.mended(client.mapper().textOf(payload, "payload"));
     return TriggerScheduleRequest.newBuilder().setTaskId(taskId).setPayload(ByteString.copyFromUtf8(text));
   }
 
@@ -110,7 +130,7 @@ public final class ScheduleClient {
    * @param revision number that grows with each deployment. A lower one changes nothing
    * @return the changes by task id
    */
-  public Map<String, Change> apply(Collection<NewJob> schedules, String owner, long revision) {
+  public Map<String, Change> apply(Collection<? extends NewJob<?>> schedules, String owner, long revision) {
     var request = ApplyDefinitionsRequest.newBuilder().setNodeGroup(group).setKeepEdits(keepsEdits);
     schedules.forEach(schedule -> request.addJobs(client.build(schedule)));
     var changes = new LinkedHashMap<String, Change>();
@@ -118,8 +138,8 @@ public final class ScheduleClient {
     return changes;
   }
 
-  /** For frameworks: throws INVALID_ARGUMENT with this text, unless an {@link #apply} would leave the schedule as it is. */
-  public void requireApplied(NewJob schedule, String owner, long revision, String refusal) {
+  /** Throws INVALID_ARGUMENT with this text, unless an {@link #apply} would leave the schedule as it is. */
+  void requireApplied(NewJob<?> schedule, String owner, long revision, String refusal) {
     var request = ApplyDefinitionsRequest.newBuilder().setNodeGroup(group).setOwner(client.namespace.full(owner)).setRevision(revision);
     request.addJobs(client.build(schedule)).setDryRun(true).setKeepUnlisted(true).setKeepEdits(true);
     var changes = client.call(ScheduleServiceGrpc.getApplyDefinitionsMethod(), request.build()).getChangesList();
@@ -127,7 +147,7 @@ public final class ScheduleClient {
       throw new LtsException("INVALID_ARGUMENT", refusal, false, null);
   }
 
-  private Run trigger(TriggerScheduleRequest.Builder request) {
+  private Run<String> trigger(TriggerScheduleRequest.Builder request) {
     var reply = client.call(ScheduleServiceGrpc.getTriggerScheduleMethod(), request.setNodeGroup(group).build());
     reply.getWarningsList().forEach(warning -> Log.write(Level.WARNING, "schedule " + request.getTaskId() + ": " + warning));
     return client.run(reply.getInstanceId());

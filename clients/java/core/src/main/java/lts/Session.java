@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import lts.HeldAttempt.Stop;
 import lts.proto.*;
@@ -57,10 +57,16 @@ final class Session {
   private final long leaseMs;
   private final Exchange exchange;
   private final RunLogs logs;
-  /** It has no limit of its own, so that an abandoned runner is replaced. */
-  private final ExecutorService executor = Executors.newCachedThreadPool(work -> thread("runner", true, work));
+  /** A runner's thread may start the next one, which must inherit nothing from it. */
+  private final ThreadFactory runnerThreads = Thread.ofVirtual().name("lts-runner").inheritInheritableThreadLocals(false).factory();
+  private final ClassLoader classLoader = Thread.currentThread().getContextClassLoader();
   private final List<Thread> loops = new ArrayList<>();
   private final Set<HeldAttempt> held = new LinkedHashSet<>();
+  /**
+   * The held attempts, for use without the lock. A virtual thread can keep that lock while computing runners occupy all its carriers,
+   * and leases must not wait for it.
+   */
+  private final Set<HeldAttempt> leased = ConcurrentHashMap.newKeySet();
   /** The held attempts that have not ended. */
   private final Set<HeldAttempt> active = new LinkedHashSet<>();
   /** Tasks that wait for a slot, the oldest first. They are not held yet. */
@@ -239,6 +245,7 @@ final class Session {
       synchronized (this) {
         for (int at = 0; at < ends.size(); at++) ends.get(at).isReleased = !reply.getEnds(at).getError().getRetryable();
         held.removeIf(attempt -> attempt.isReleased);
+        leased.removeIf(attempt -> attempt.isReleased);
         newest = reply.getTasksList().stream().map(task -> new HeldAttempt(task, leasedAt)).toList();
         for (var attempt : newest)
           if (attempt.task.getBeginWithin() > 0) ahead.add(attempt);
@@ -261,7 +268,7 @@ final class Session {
     while (!ahead.isEmpty()) {
       if (isRecalled || isStopping() || Time.now() >= ahead.getFirst().beginBy) {
         ahead.getFirst().stop(Stop.RETURNED);
-        held.add(ahead.remove());
+        hold(ahead.remove());
       } else if (active.size() - waiting().size() + reserved < settings.slots()) {
         activate(ahead.remove());
       } else {
@@ -270,8 +277,13 @@ final class Session {
     }
   }
 
-  private void activate(HeldAttempt attempt) {
+  private void hold(HeldAttempt attempt) {
     held.add(attempt);
+    leased.add(attempt);
+  }
+
+  private void activate(HeldAttempt attempt) {
+    hold(attempt);
     active.add(attempt);
     startRunner(attempt);
   }
@@ -286,13 +298,16 @@ final class Session {
     job.newBatches = () -> new Batches(client, attempt, job::warn, () -> onWait(attempt));
     job.feed.server = values -> client.call(JobServiceGrpc.getEmitMethod(), values);
     job.newJournal = () -> new Journal(client, attempt, settings.poll().getNodeId());
-    executor.execute(() -> {
+    job.keyRests = rest -> client.call(JobServiceGrpc.getRestKeyMethod(), rest);
+    var thread = runnerThreads.newThread(() -> {
       try {
         attempt.run(settings.runners().get(attempt.type()), job);
       } finally {
         onReturn(attempt);
       }
     });
+    thread.setContextClassLoader(classLoader);
+    thread.start();
     attempt.isStarted = true;
   }
 
@@ -372,7 +387,6 @@ final class Session {
     }
     sayGoodbye(true).join();
     Log.write(Level.INFO, "worker " + settings.poll().getNodeId() + " has stopped");
-    executor.shutdown();
     ended.complete(null);
     loops.forEach(Thread::interrupt);
   }
@@ -427,8 +441,8 @@ final class Session {
     return held.isEmpty() && ahead.isEmpty() && reserved == 0 && logs.isEmpty();
   }
 
-  private synchronized List<HeldAttempt> attempts() {
-    return List.copyOf(held);
+  private List<HeldAttempt> attempts() {
+    return List.copyOf(leased);
   }
 
   private synchronized int aheadCount() {

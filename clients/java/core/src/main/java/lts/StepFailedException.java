@@ -25,7 +25,7 @@ public final class StepFailedException extends RuntimeException {
     return error.getCode();
   }
 
-  /** The full name of the class that the last try has thrown, or empty. The exception itself is not stored. */
+  /** The full name of the class that the last try has thrown, or empty. Only the attempt of that try has it as the cause. */
   public String errorType() {
     return error.getType();
   }

@@ -68,7 +68,7 @@ public final class StepOptions {
     return policy == null ? failure : failure.setRetryPolicy(policy);
   }
 
-  private StepOptions withPolicyOf(NewJob job) {
+  private StepOptions withPolicyOf(NewJob<?> job) {
     return new StepOptions(retries, job.fields().getRetryPolicy(), timeoutMs, undoes);
   }
 }

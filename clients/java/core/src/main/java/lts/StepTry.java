@@ -8,6 +8,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import lts.proto.*;
+import org.jspecify.annotations.Nullable;
 
 /** One try of a durable step. It runs on the thread of its caller, so no compensation can overtake a try that has timed out. */
 final class StepTry {
@@ -20,6 +21,8 @@ final class StepTry {
   /** Whether the step has called {@link JobContext#markDone}. */
   boolean isMarkedDone;
   volatile long timedOutAt;
+  /** What the work has thrown. */
+  @Nullable Throwable error;
   private final JobContext job;
   private final Journal journal;
   private final StepOptions options;
@@ -42,7 +45,6 @@ final class StepTry {
     var timer = new CompletableFuture<Void>();
     if (options.timeoutMs > 0) timer.completeOnTimeout(null, options.timeoutMs, TimeUnit.MILLISECONDS).thenRun(this::timeOut);
     Object result = null;
-    Throwable error = null;
     try {
       result = work.run(key);
     } catch (Throwable thrown) {

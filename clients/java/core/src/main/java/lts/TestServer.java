@@ -6,19 +6,18 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
 import lts.proto.*;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A real scheduler for tests, with an empty store and a time that moves only when the test says so. It starts the program
  * {@code lts test-server}, from the variable LTS_BIN or else from the PATH. With Spring Boot, use {@code @LtsTest}.
  */
 public final class TestServer implements AutoCloseable {
-  /** For integrations of frameworks: a checked job, and the call that submits it after its transaction has committed. */
-  public record HeldJob(String id, Runnable release) {}
-
   private static final Duration CONNECT_TIMEOUT = Duration.ofMinutes(1);
   private static final long CHECK_MS = 10;
 
@@ -111,7 +110,7 @@ public final class TestServer implements AutoCloseable {
    * @param now its time, or null for the present one
    * @param outbox URL of a database whose table lts_submit it relays, or null
    */
-  public void reset(Instant now, String outbox) {
+  public void reset(@Nullable Instant now, @Nullable String outbox) {
     var request = new JsonObject();
     if (now != null) request.addProperty("now", now.toEpochMilli());
     if (outbox != null) request.addProperty("outbox", outbox);
@@ -120,20 +119,21 @@ public final class TestServer implements AutoCloseable {
     clients.forEach(client -> client.gateways.storedJobs.clear());
   }
 
-  /** For integrations of frameworks: takes the place of the table lts_submit. A refusal of the job fails the next settle. */
-  public HeldJob hold(Client client, NewJob job) {
+  /** Takes the place of the table lts_submit: submits the job after this commit. A refusal of the job fails the next settle. */
+  <R> Run<R> submitAfter(CompletionStage<?> commit, Client client, NewJob<R> job) {
     var request = SubmitJobRequest.newBuilder().setJob(client.buildChecked(job)).build();
-    return new HeldJob(request.getJob().getInstanceId(), () -> {
+    commit.thenRun(() -> {
       try {
         Commits.runUninterrupted(() -> own.call(JobServiceGrpc.getSubmitJobMethod(), request));
       } catch (LtsException error) {
         refusals.add(new IllegalStateException("the relay would refuse " + job + ": " + error.getMessage(), error));
       }
     });
+    return new Run<>(client, request.getJob().getInstanceId(), job);
   }
 
-  /** For integrations of frameworks: sets what each settle and advance does first, such as starting a worker. */
-  public void beforeJobsRun(Runnable action) {
+  /** Sets what each settle and advance does first, such as starting a worker. */
+  void beforeJobsRun(Runnable action) {
     beforeJobsRun = action;
   }
 

@@ -14,8 +14,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import lts.proto.TakeTasksRequest;
 import lts.proto.TypeRules;
+import org.jspecify.annotations.Nullable;
 
-/** Runs the jobs of one group on a pool of threads, and extends their leases meanwhile. It can be started once. */
+/** Runs the jobs of one group, each on a new virtual thread, and extends their leases meanwhile. It can be started once. */
 public final class Worker implements AutoCloseable {
   private final Client client;
   private final TakeTasksRequest.Builder poll = TakeTasksRequest.newBuilder().setLease(60_000).setVersion(Protocol.VERSION);
@@ -42,14 +43,13 @@ public final class Worker implements AutoCloseable {
    * Registers the code of a typed job. A return is a success; after the worker's interrupt, only with
    * {@link JobContext#markDone}.
    */
-  @SuppressWarnings("unchecked")
-  public <T> Worker runner(JobType<T> type, JobType.Handler<T> handler) {
+  public <P, R extends @Nullable Object> Worker runner(JobType<P, R> type, JobType.Handler<P, R> handler) {
     requireOwnGroup(type);
-    return add(type.rules(), job -> handler.run((T) job.argument(type.payloadClass, type.removed), job));
+    return add(type.rules(), runnerOf(type, handler));
   }
 
   /** Registers the code of a typed job without a result. */
-  public <T> Worker voidRunner(JobType<T> type, JobType.VoidHandler<T> handler) {
+  public <P> Worker voidRunner(JobType<P, @Nullable Void> type, JobType.VoidHandler<P> handler) {
     return runner(type, (payload, job) -> {
       handler.run(payload, job);
       return null;
@@ -57,14 +57,18 @@ public final class Worker implements AutoCloseable {
   }
 
   /** Registers code that may call {@link JobContext#step steps}, sleeps and waits. After each wait it runs again from the top. */
-  @SuppressWarnings("unchecked")
-  public <T> Worker durableRunner(JobType<T> type, JobType.Handler<T> handler) {
-    var durable = Durable.runner(this, job -> handler.run((T) job.argument(type.payloadClass, type.removed), job));
-    return runner(type, (payload, job) -> durable.run(job));
+  public <P, R extends @Nullable Object> Worker durableRunner(JobType<P, R> type, JobType.Handler<P, R> handler) {
+    requireOwnGroup(type);
+    var durable = durable(runnerOf(type, handler));
+    return add(type.rules(), job -> {
+      // A refused payload must leave no failure in the journal.
+      job.argument(type.payloadClass, type.removed);
+      return durable.run(job);
+    });
   }
 
   /** Registers a {@link #durableRunner} without a result. */
-  public <T> Worker durableVoidRunner(JobType<T> type, JobType.VoidHandler<T> handler) {
+  public <P> Worker durableVoidRunner(JobType<P, @Nullable Void> type, JobType.VoidHandler<P> handler) {
     return durableRunner(type, (payload, job) -> {
       handler.run(payload, job);
       return null;
@@ -75,17 +79,17 @@ public final class Worker implements AutoCloseable {
    * Registers code that runs as a job of its own after each run that ends FAILED or LOST, with at least 10 retries. This worker must
    * also have its runner. A retry that keeps work of such a run needs --nothing-undone.
    */
-  public <T> Worker onFailure(JobType<T> type, JobType.EndHandler<T> handler) {
+  public <P> Worker onFailure(JobType<P, ?> type, JobType.EndHandler<P> handler) {
     return addHandler(type, TypeRules.newBuilder().setOnFailure(true), handler);
   }
 
   /** The same, and says whether the handler takes work back. If it does, a retry that keeps work needs --force. */
-  public <T> Worker onFailure(JobType<T> type, boolean undoes, JobType.EndHandler<T> handler) {
+  public <P> Worker onFailure(JobType<P, ?> type, boolean undoes, JobType.EndHandler<P> handler) {
     return addHandler(type, TypeRules.newBuilder().setOnFailure(true).setOnFailureUndoes(undoes), handler);
   }
 
   /** As {@link #onFailure}, for runs that had begun, and were cancelled or replaced. The next run of the task waits for it. */
-  public <T> Worker onCancel(JobType<T> type, JobType.EndHandler<T> handler) {
+  public <P> Worker onCancel(JobType<P, ?> type, JobType.EndHandler<P> handler) {
     return addHandler(type, TypeRules.newBuilder().setOnCancel(true), handler);
   }
 
@@ -95,7 +99,7 @@ public final class Worker implements AutoCloseable {
   }
 
   /** Leaves it to a framework to call {@link #close} when the JVM exits. */
-  public Worker withoutShutdownHook() {
+  Worker withoutShutdownHook() {
     return set(() -> hasShutdownHook = false);
   }
 
@@ -130,7 +134,7 @@ public final class Worker implements AutoCloseable {
     return set(() -> stopWaitMs = Limits.millis("stopWait", length));
   }
 
-  /** Takes shards too. All runners must then honour {@link JobContext#shard}. */
+  /** Takes shards too. All runners must then honour {@link JobContext#shardIndex}. */
   public Worker shards() {
     return set(() -> poll.setShards(true));
   }
@@ -212,10 +216,10 @@ public final class Worker implements AutoCloseable {
   }
 
   @SuppressWarnings("unchecked")
-  private <T> Worker addHandler(JobType<T> type, TypeRules.Builder rules, JobType.EndHandler<T> handler) {
+  private <P> Worker addHandler(JobType<P, ?> type, TypeRules.Builder rules, JobType.EndHandler<P> handler) {
     requireOwnGroup(type);
     return addHandler(rules.setType(type.rules().getType()).build(), job -> {
-      handler.run((T) job.argument(type.payloadClass, type.removed), new EndedRun(job), job);
+      handler.run((P) job.argument(type.payloadClass, type.removed), new EndedRun(job), job);
       return null;
     });
   }
@@ -227,15 +231,25 @@ public final class Worker implements AutoCloseable {
         .mergeFrom(handler);
   }
 
-  private void requireOwnGroup(JobType<?> type) {
+  private void requireOwnGroup(JobType<?, ?> type) {
     var name = type.template.fields().getType();
     var group = client.namespace.full(type.template.fields().getNodeGroup());
     if (!group.isEmpty() && !group.equals(poll.getNodeGroup()))
       throw new IllegalArgumentException("the type " + name + " is of group " + group + ", but the worker of " + poll.getNodeGroup());
   }
 
-  void takeDurableRuns() {
+  @SuppressWarnings("unchecked")
+  private static <P> Runner runnerOf(JobType<P, ?> type, JobType.Handler<P, ?> handler) {
+    return job -> {
+      job.resultType = type.template.resultType;
+      return handler.run((P) job.argument(type.payloadClass, type.removed), job);
+    };
+  }
+
+  /** Returns a runner whose code may call steps, and lets this worker take such runs. */
+  Runner durable(Runner code) {
     set(() -> poll.setJournalChunks(true));
+    return DurableAttempt.runnerOf(code);
   }
 
   synchronized boolean isOpen() {

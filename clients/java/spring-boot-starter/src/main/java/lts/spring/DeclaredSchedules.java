@@ -11,6 +11,7 @@ import java.util.concurrent.locks.LockSupport;
 import lts.Client;
 import lts.LtsException;
 import lts.NewJob;
+import lts.StarterAccess;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.core.env.Environment;
@@ -26,19 +27,20 @@ final class DeclaredSchedules {
 
   private final Client client;
   private final LtsProperties settings;
-  private final List<NewJob> jobs;
+  private final List<NewJob<?>> jobs;
   /** The refusals of the expressions that need a dialect. They do not apply to a schedule that is stored unchanged. */
-  private final Map<NewJob, String> ambiguities = new LinkedHashMap<>();
+  private final Map<NewJob<?>, String> ambiguities = new LinkedHashMap<>();
   private final String owner;
   /** Without any, the start does not wait for the scheduler. */
   private final boolean hasAnnotations;
   private Thread retries;
 
-  DeclaredSchedules(Client client, LtsProperties settings, Environment environment, List<RunnerMethod> methods) {
+  DeclaredSchedules(Client client, LtsProperties settings, Environment environment, RunnerTable runners) {
     this.client = client;
     this.settings = settings;
-    jobs = methods.stream().filter(method -> method.schedule != null).flatMap(method -> jobOf(method, environment).stream()).toList();
-    hasAnnotations = methods.stream().anyMatch(method -> method.schedule != null);
+    var methods = runners.methods().stream().filter(method -> method.schedule != null).toList();
+    jobs = methods.stream().flatMap(method -> jobOf(method, runners.types, environment).stream()).toList();
+    hasAnnotations = !methods.isEmpty();
     var name = environment.getProperty("spring.application.name", "");
     // The prefix keeps the schedules that the application declares with the client under its plain name.
     var usual = "spring/" + URLEncoder.encode(name, StandardCharsets.UTF_8).replaceAll("[%+*]", "_");
@@ -68,7 +70,7 @@ final class DeclaredSchedules {
   private boolean apply() {
     try {
       var schedules = client.schedules(settings.group());
-      ambiguities.forEach((job, refusal) -> schedules.requireApplied(job, owner, settings.revision(), refusal));
+      ambiguities.forEach((job, refusal) -> StarterAccess.requireApplied(schedules, job, owner, settings.revision(), refusal));
       var changes = schedules.keepEdits(settings.keepEdits()).apply(jobs, owner, settings.revision());
       changes.forEach((name, change) -> LOG.info("schedule {}: {}", name, change));
       failure = null;
@@ -83,10 +85,10 @@ final class DeclaredSchedules {
     }
   }
 
-  private Optional<NewJob> jobOf(RunnerMethod method, Environment environment) {
+  private Optional<NewJob<?>> jobOf(RunnerMethod method, JobTypes types, Environment environment) {
     try {
       var scheduled = new ScheduledJob(method, environment);
-      var job = scheduled.in(settings.group());
+      var job = scheduled.in(settings.group(), types);
       scheduled.ambiguity().ifPresent(text -> ambiguities.put(job.orElseThrow(), "the schedule of " + method + " is invalid: " + text));
       return job;
     } catch (IllegalArgumentException | DateTimeException error) {

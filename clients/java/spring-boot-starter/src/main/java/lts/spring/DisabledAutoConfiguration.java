@@ -1,6 +1,7 @@
 package lts.spring;
 
 import lts.Client;
+import lts.StarterAccess;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
@@ -15,7 +16,7 @@ class DisabledAutoConfiguration {
   @Bean
   @ConditionalOnMissingBean
   Client ltsClient() {
-    return Client.disabled("the starter is switched off by lts.enabled=false; mock LtsJobs, or give the test @LtsTest");
+    return StarterAccess.disabledClient("the starter is switched off by lts.enabled=false; mock LtsJobs, or give the test @LtsTest");
   }
 
   @Bean

@@ -11,9 +11,11 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import lts.Client;
-import lts.Declarations;
 import lts.JobType;
+import lts.StarterAccess;
+import lts.proto.Job;
 import lts.proto.TypeRules;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -30,9 +32,17 @@ final class JobTypes {
   /** Each class file with a field of the type has this text. */
   private static final String DESCRIPTOR = JobType.class.descriptorString();
 
-  private record Found(String place, TypeRules rules) {
+  private record Found(String place, JobType<?, ?> type, StarterAccess.TypeFacts facts) {
+    Job options() {
+      return facts.options().toBuilder().clearNodeGroup().clearType().build();
+    }
+
+    TypeRules rules() {
+      return facts.rules();
+    }
+
     TypeRules withoutKey() {
-      return rules.toBuilder().clearHasKey().build();
+      return rules().toBuilder().clearHasKey().build();
     }
   }
 
@@ -54,26 +64,67 @@ final class JobTypes {
   /** Returns the rules and limits of a type. Throws IllegalStateException if its definitions differ in them. */
   TypeRules rulesOf(String type) {
     var none = TypeRules.newBuilder().setType(type).build();
-    var ofBeans = beans.stream().filter(each -> each.rules.getType().equals(type)).toList();
+    var ofBeans = named(beans, type);
     // A constant without any rule only names the type.
-    var found = !ofBeans.isEmpty() ? ofBeans
-        : constants.stream().filter(each -> each.rules.getType().equals(type) && !each.rules.equals(none)).toList();
+    var found = !ofBeans.isEmpty() ? ofBeans : named(constants, type).stream().filter(each -> !each.rules().equals(none)).toList();
     if (found.isEmpty()) return none;
     var first = found.getFirst();
     var advice = ofBeans.isEmpty() ? "declare the one that its @LtsRunner follows as a @Bean" : "keep only one of them a bean";
     for (var other : found)
       Assert.state(other.withoutKey().equals(first.withoutKey()),
           () -> first.place + " and " + other.place + " give the type " + type + " different rules or limits; " + advice);
-    return first.rules.toBuilder().setHasKey(found.stream().allMatch(each -> each.rules.getHasKey())).build();
+    return first.rules().toBuilder().setHasKey(found.stream().allMatch(each -> each.rules().getHasKey())).build();
+  }
+
+  /** Throws IllegalStateException if a definition of the method's type has a payload, a result or shards that it does not take. */
+  void requireFit(RunnerMethod method) {
+    definitionsOf(method.type).forEach(each -> method.requireFit(each.facts, each.place));
+  }
+
+  /** Throws IllegalStateException if a type lacks a runner only because of the case of its name. Its jobs would wait for ever. */
+  void refuseOtherCase(Set<String> runnerTypes) {
+    for (var each : Stream.concat(beans.stream(), constants.stream()).toList()) {
+      var name = each.type.name();
+      for (var runner : runnerTypes)
+        Assert.state(!runner.equalsIgnoreCase(name) || runnerTypes.contains(name) || !definitionsOf(runner).isEmpty(),
+            () -> each.place + " names the type " + name + ", but its @LtsRunner names " + runner);
+    }
+  }
+
+  /** Returns the options that a type gives to a schedule with this payload. Of several definitions, it takes those that they share. */
+  Job optionsOf(String type, String payload) {
+    var all = definitionsOf(type).stream().map(each -> optionsOf(each, payload)).filter(each -> each.getSerializedSize() > 0).toList();
+    var shared = Job.newBuilder();
+    if (all.isEmpty()) return shared.build();
+    all.getFirst().getAllFields().forEach((field, value) -> {
+      if (all.stream().allMatch(other -> value.equals(other.getAllFields().get(field)))) shared.setField(field, value);
+    });
+    // The scheduler applies the rules of the type by itself, and the options for duplicates belong to single jobs.
+    return shared.clearMaxRetryTimes().clearRetryPolicy().clearExecutionTimeout().clearOnWorkerLoss().clearMaxLost()
+        .clearReplaceOnExist().clearIgnoreOnExist().clearMaxDebounce().build();
+  }
+
+  private Job optionsOf(Found found, String payload) {
+    var options = found.options();
+    return StarterAccess.computedKey(found.type, client, payload).map(key -> options.toBuilder().setLimitKey(key).build()).orElse(options);
+  }
+
+  private List<Found> definitionsOf(String type) {
+    var ofBeans = named(beans, type);
+    return ofBeans.isEmpty() ? named(constants, type) : ofBeans;
+  }
+
+  private static List<Found> named(List<Found> all, String type) {
+    return all.stream().filter(each -> each.rules().getType().equals(type)).toList();
   }
 
   private void addConstant(Field field) throws IllegalAccessException {
     ReflectionUtils.makeAccessible(field);
-    if (field.get(null) instanceof JobType<?> type) add(constants, field.getDeclaringClass().getName() + "." + field.getName(), type);
+    if (field.get(null) instanceof JobType<?, ?> type) add(constants, field.getDeclaringClass().getName() + "." + field.getName(), type);
   }
 
-  private void add(List<Found> list, String place, JobType<?> type) {
-    Declarations.of(type, client, group).ifPresent(rules -> list.add(new Found(place, rules)));
+  private void add(List<Found> list, String place, JobType<?, ?> type) {
+    StarterAccess.factsOf(type, client, group).ifPresent(facts -> list.add(new Found(place, type, facts)));
   }
 
   private static boolean isConstant(Field field) {

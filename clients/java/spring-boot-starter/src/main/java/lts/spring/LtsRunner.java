@@ -10,7 +10,7 @@ import java.lang.annotation.Target;
  * Makes a method of a bean the runner of a job type. It may take a payload and a {@link lts.JobContext}. A return is a
  * success; after the worker's interrupt, only with {@link lts.JobContext#markDone}. A returned future is awaited.
  * The worker declares the rules and limits of the {@link lts.JobType} of that name, which is a bean or a constant of the application.
- * Texts may have placeholders.
+ * The start fails if that type has another payload or result than the method. Texts may have placeholders.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
@@ -22,7 +22,7 @@ public @interface LtsRunner {
   /** Restricts the method to one task. Other tasks of the type go to its method without a task id. */
   String taskId() default "";
 
-  /** Whether the method honours {@link lts.JobContext#shard}. A schedule with shards implies it. */
+  /** Whether the method honours {@link lts.JobContext#shardIndex}. A schedule with shards implies it. */
   boolean shards() default false;
 
   /**

@@ -5,9 +5,14 @@ import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
+import java.time.temporal.ChronoUnit;
+import lts.CalendarShift;
 import lts.Overlap;
 
-/** Gives an {@link LtsRunner} a schedule, named by its task id or else its type. Texts may have placeholders. */
+/**
+ * Gives an {@link LtsRunner} a schedule, named by its task id or else its type. The schedule has the options of the runner's
+ * {@link lts.JobType}, unless an attribute replaces them. Texts may have placeholders.
+ */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.METHOD)
@@ -32,6 +37,18 @@ public @interface LtsSchedule {
 
   /** Time zone. Default: that of the JVM. */
   String zone() default "";
+
+  /** HOURS, DAYS, WEEKS or MONTHS: each run gets the one before its time as {@link lts.JobContext#period}. Default: none. */
+  ChronoUnit period() default ChronoUnit.FOREVER;
+
+  /** The name of a calendar of the scheduler, whose closed times are left out. */
+  String calendar() default "";
+
+  /** What happens to a time on a closed day of the {@link #calendar}. Default: it is left out. With a period, give it explicitly. */
+  CalendarShift[] shift() default {};
+
+  /** Smaller numbers run first. Default: that of the type, else 100. */
+  int priority() default Integer.MIN_VALUE;
 
   /** Default: those of the {@link lts.JobType}, else none. */
   int retries() default -1;

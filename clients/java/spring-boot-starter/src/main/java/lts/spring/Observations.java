@@ -9,11 +9,9 @@ import java.util.Map;
 import lts.Hook;
 import lts.JobContext;
 import lts.NewJob;
-import lts.RetryLater;
-import lts.RunSuspended;
 import lts.Runner;
-import lts.Sleep;
 import lts.proto.Job;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.MDC;
 import org.springframework.core.PriorityOrdered;
 
@@ -31,7 +29,7 @@ final class Observations implements Hook, PriorityOrdered {
   }
 
   @Override
-  public Object around(JobContext job, Runner next) throws Exception {
+  public @Nullable Object around(JobContext job, Runner next) throws Exception {
     var fields = job.task().getJob();
     var type = fields.getType().isEmpty() ? "default" : fields.getType();
     var names = Map.of("lts.run", job.task().getInstanceId(), "lts.task", fields.getTaskId(), "lts.attempt", "" + job.task().getAttempt());
@@ -46,17 +44,15 @@ final class Observations implements Hook, PriorityOrdered {
     try (scope) {
       return next.run(job);
     } catch (Throwable error) {
-      if (!(error instanceof Sleep || error instanceof RetryLater || error instanceof RunSuspended)) observation.error(error);
+      if (job.isFailure(error)) observation.error(error);
       throw error;
     } finally {
       observation.stop();
-      // Later attempts get this thread, and must not inherit what the runner has put there.
-      MDC.clear();
     }
   }
 
   /** Gives a job without a trace the current one. */
-  NewJob addTrace(NewJob job) {
+  NewJob<?> addTrace(NewJob<?> job) {
     var headers = new HashMap<String, String>();
     var context = new SenderContext<Map<String, String>>(Map::put);
     context.setCarrier(headers);

@@ -6,7 +6,6 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.UnsynchronizedAppenderBase;
 import lts.JobContext;
-import lts.proto.LogLevel;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,10 +30,10 @@ final class RunLogAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
     JobContext.current().ifPresent(job -> {
       var trace = line.getThrowableProxy() == null ? "" : "\n" + ThrowableProxyUtil.asString(line.getThrowableProxy());
       var level = switch (line.getLevel().toInt()) {
-        case Level.ERROR_INT -> LogLevel.LOG_LEVEL_ERROR;
-        case Level.WARN_INT -> LogLevel.LOG_LEVEL_WARN;
-        case Level.INFO_INT -> LogLevel.LOG_LEVEL_INFO;
-        default -> LogLevel.LOG_LEVEL_DEBUG;
+        case Level.ERROR_INT -> System.Logger.Level.ERROR;
+        case Level.WARN_INT -> System.Logger.Level.WARNING;
+        case Level.INFO_INT -> System.Logger.Level.INFO;
+        default -> System.Logger.Level.DEBUG;
       };
       job.log(level, line.getFormattedMessage() + trace);
     });

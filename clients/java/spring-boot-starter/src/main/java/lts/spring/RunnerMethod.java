@@ -10,20 +10,21 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
-import lts.Declarations;
 import lts.DoNotRetry;
-import lts.Durable;
 import lts.EndedRun;
 import lts.JobContext;
 import lts.Runner;
+import lts.StarterAccess;
 import lts.Worker;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.context.ApplicationContext;
 import org.springframework.core.GenericTypeResolver;
 import org.springframework.core.KotlinDetector;
 import org.springframework.core.ReactiveAdapterRegistry;
+import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.scheduling.annotation.Async;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /** The method of a runner or a handler. Each attempt looks its bean up, so that proxies, scopes and lazy beans work. */
@@ -36,6 +37,7 @@ final class RunnerMethod {
 
   private final ApplicationContext context;
   private final boolean isDurable;
+  private final boolean isHandler;
   private final String beanName;
   private final Method method;
   private final List<Type> parameters;
@@ -56,6 +58,7 @@ final class RunnerMethod {
     this.context = context;
     this.beanName = beanName;
     this.method = method;
+    isHandler = handled != null;
     parameters = Stream.of(method.getGenericParameterTypes()).map(each -> GenericTypeResolver.resolveType(each, beanClass)).toList();
     if (handled == null) {
       var runner = AnnotatedElementUtils.findMergedAnnotation(method, LtsRunner.class);
@@ -84,7 +87,7 @@ final class RunnerMethod {
 
   Runner runnerIn(Worker worker) {
     if (!isDurable) return this::run;
-    var durable = Durable.runner(worker, this::run);
+    var durable = StarterAccess.durable(worker, this::run);
     return job -> {
       // A refused payload must leave no failure in the journal.
       argumentsOf(job);
@@ -92,17 +95,39 @@ final class RunnerMethod {
     };
   }
 
+  /** Throws if the method cannot run the jobs of a type. {@code place} names its bean or constant. */
+  void requireFit(StarterAccess.TypeFacts facts, String place) {
+    for (var parameter : parameters) {
+      if (parameter == JobContext.class || parameter == EndedRun.class) continue;
+      refuseIf(!canRead(parameter, facts.payload()),
+          "takes a " + parameter.getTypeName() + ", but " + place + " has the payload " + facts.payload().getTypeName());
+    }
+    if (isHandler) return;
+    var isAnyResult = facts.result() == Void.class || resultType == Object.class;
+    refuseIf(!isAnyResult && !boxed(facts.result()).isAssignableFrom(boxed(resultType)),
+        "returns " + resultType.getTypeName() + ", but " + place + " has the result " + facts.result().getTypeName());
+    refuseIf(facts.options().hasSharding() && !takesShards,
+        "would do the whole work in each shard of " + place + "; use job.shardIndex(), and set shards = true");
+  }
+
+  private boolean canRead(Type parameter, Class<?> payload) {
+    if (payload == Void.class) return parameter == String.class || parameter == Void.class;
+    return payload == Object.class || removed.contains("*") || ClassUtils.isAssignable(boxed(parameter).toClass(), payload);
+  }
+
+  private static ResolvableType boxed(Type type) {
+    return ResolvableType.forType(type instanceof Class<?> raw && raw != void.class ? ClassUtils.resolvePrimitiveIfNecessary(raw) : type);
+  }
+
   private Object[] argumentsOf(JobContext job) {
-    return parameters.stream()
-        .map(each -> each == JobContext.class ? job : each == EndedRun.class ? Declarations.endedRunOf(job) : job.argument(each, removed))
-        .toArray();
+    return parameters.stream().map(each -> StarterAccess.argument(job, each, removed)).toArray();
   }
 
   private Object run(JobContext job) throws Exception {
-    if (job.shard().getCount() > 1 && !takesShards)
+    if (job.shardCount() > 1 && !takesShards)
       throw new DoNotRetry(this + " would do the whole work in each shard; use job.shardIndex(), and set shards = true");
     var arguments = argumentsOf(job);
-    job.declareResult(resultType);
+    StarterAccess.declareResult(job, resultType);
     var bean = context.getBean(beanName);
     var invocable = AopUtils.selectInvocableMethod(method, bean.getClass());
     ReflectionUtils.makeAccessible(invocable);

@@ -10,8 +10,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import lts.Client;
-import lts.Declarations;
 import lts.Runner;
+import lts.StarterAccess;
 import lts.Worker;
 import lts.proto.TypeRules;
 import org.slf4j.LoggerFactory;
@@ -27,6 +27,7 @@ import org.springframework.util.ReflectionUtils;
 final class RunnerTable {
   /** Methods by their type, and then by their task id, which may be empty. */
   private final Map<String, Map<String, RunnerMethod>> byType = new TreeMap<>();
+  final JobTypes types;
   private final Map<String, TypeRules> rules = new HashMap<>();
   /** The methods of handlers, each with what it announces. */
   private final List<Map.Entry<TypeRules, RunnerMethod>> handlers = new ArrayList<>();
@@ -50,8 +51,11 @@ final class RunnerTable {
       }
     }
     for (var each : found) addHandlers(context, each);
-    var types = new JobTypes(context, client, group, runnerClasses);
+    types = new JobTypes(context, client, group, runnerClasses);
     for (var type : byType.keySet()) rules.put(type, types.rulesOf(type));
+    methods().forEach(types::requireFit);
+    handlers.forEach(handler -> types.requireFit(handler.getValue()));
+    types.refuseOtherCase(byType.keySet());
   }
 
   List<RunnerMethod> methods() {
@@ -62,14 +66,14 @@ final class RunnerTable {
     if (methods().stream().anyMatch(method -> method.takesShards)) worker.shards();
     var runners = new HashMap<RunnerMethod, Runner>();
     for (var method : methods()) runners.put(method, method.runnerIn(worker));
-    byType.forEach((type, byTask) -> Declarations.addRunner(worker, rules.get(type), job -> {
+    byType.forEach((type, byTask) -> StarterAccess.addRunner(worker, rules.get(type), job -> {
       var fields = job.task().getJob();
       var taskId = fields.hasShard() ? fields.getRootRun().getTaskId() : fields.getTaskId();
       var method = byTask.getOrDefault(taskId, byTask.get(""));
       Assert.state(method != null, () -> "no @LtsRunner of the type " + type + " takes the task " + taskId);
       return runners.get(method).run(job);
     }));
-    for (var each : handlers) Declarations.addHandler(worker, each.getKey(), each.getValue().runnerIn(worker));
+    for (var each : handlers) StarterAccess.addHandler(worker, each.getKey(), each.getValue().runnerIn(worker));
   }
 
   private void addHandlers(ConfigurableApplicationContext context, BeanMethod found) {

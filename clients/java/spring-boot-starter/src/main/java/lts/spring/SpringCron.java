@@ -13,8 +13,8 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import lts.CronDialect;
 import lts.NewJob;
-import lts.proto.CronDialect;
 import org.springframework.scheduling.support.CronExpression;
 import org.springframework.util.Assert;
 
@@ -33,10 +33,10 @@ final class SpringCron {
    * @param dialect as in {@link LtsSchedule#dialect}
    * @param warn gets a text if the times may not be those that the author expects
    */
-  static NewJob addTo(NewJob job, String expression, String dialect, ZoneId zone, Consumer<String> warn) {
+  static NewJob<?> addTo(NewJob<?> job, String expression, String dialect, ZoneId zone, Consumer<String> warn) {
     Assert.isTrue(dialect.matches("(?i)|spring|quartz"), "the dialect is \"" + dialect + "\"; give \"spring\" or \"quartz\"");
     if (expression.startsWith("@")) return job.cron(expression, zone);
-    if (dialect.equalsIgnoreCase("quartz")) return job.cron(expression, zone, CronDialect.CRON_DIALECT_QUARTZ);
+    if (dialect.equalsIgnoreCase("quartz")) return job.cron(expression, zone, CronDialect.QUARTZ);
     var given = expression.toUpperCase(Locale.ROOT).split("\\s+");
     Assert.isTrue(given.length != 7, "\"" + expression + "\" has a year, but Spring has 6 fields; set dialect = \"quartz\"");
     CronExpression.parse(expression);
@@ -51,10 +51,10 @@ final class SpringCron {
       warnOfQuartzDays(time, day, warn);
       // Quartz has no steps of names, and no ranges between a name and a number.
       var quartzMonth = month.matches(".*([A-Z]/|[A-Z]-\\d|\\d-[A-Z]).*") ? MONTH.listed(month) : month;
-      return job.cron(String.join(" ", time, day, quartzMonth, "?"), zone, CronDialect.CRON_DIALECT_QUARTZ);
+      return job.cron(String.join(" ", time, day, quartzMonth, "?"), zone, CronDialect.QUARTZ);
     }
     var expressions = weekdays.stream().map(weekday -> String.join(" ", time, day, month, weekday)).toList();
-    return job.cron(String.join("; ", expressions), zone, CronDialect.CRON_DIALECT_NODE);
+    return job.cron(String.join("; ", expressions), zone, CronDialect.NODE);
   }
 
   private static String dayOf(String field) {

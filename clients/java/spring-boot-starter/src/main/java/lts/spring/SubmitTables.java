@@ -7,6 +7,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
 import lts.Client;
 import lts.NewJob;
+import lts.Run;
+import lts.StarterAccess;
 import lts.TestServer;
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.ConnectionCallback;
@@ -35,7 +37,7 @@ final class SubmitTables {
         "this thread has transactions on " + found.size() + " DataSources; name one, as in submitInTransaction(dataSource, job)");
   }
 
-  String insert(Client client, DataSource source, NewJob job) {
+  <R> Run<R> insert(Client client, DataSource source, NewJob<R> job) {
     requireTransaction();
     if (!OpenTransactions.hasBegun(Jdbc.target(source)))
       throw Misuse.of("the DataSource of submitInTransaction is not part of the current transaction; " + MANAGER_ADVICE);
@@ -43,14 +45,10 @@ final class SubmitTables {
       throw Misuse.of("the transaction of submitInTransaction has ended; call it before the commit, or with the propagation REQUIRES_NEW");
     beforeInsert.run();
     var server = testServer;
-    if (server != null) {
-      var held = server.hold(client, job);
-      PendingCommit.register().thenRun(held.release());
-      return held.id();
-    }
-    var id = Jdbc.insert(client, source, job);
+    if (server != null) return StarterAccess.submitAfter(PendingCommit.register(), server, client, job);
+    var run = Jdbc.insert(client, source, job);
     used.add(source);
-    return id;
+    return run;
   }
 
   /** Reports rows that no relay takes. The scheduler cannot report a relay that has never started. */
@@ -76,8 +74,8 @@ final class SubmitTables {
       return source instanceof TransactionAwareDataSourceProxy proxy ? proxy.getTargetDataSource() : source;
     }
 
-    static String insert(Client client, DataSource source, NewJob job) {
-      ConnectionCallback<String> insert = connection -> client.submitInTransaction(connection, job);
+    static <R> Run<R> insert(Client client, DataSource source, NewJob<R> job) {
+      ConnectionCallback<Run<R>> insert = connection -> client.submitInTransaction(connection, job);
       return new JdbcTemplate(source).execute(insert);
     }
 

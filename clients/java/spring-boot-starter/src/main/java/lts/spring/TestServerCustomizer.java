@@ -3,6 +3,7 @@ package lts.spring;
 import java.util.List;
 import java.util.Map;
 import lts.Client;
+import lts.StarterAccess;
 import lts.TestServer;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
@@ -38,7 +39,7 @@ record TestServerCustomizer() implements ContextCustomizer {
         if (bean instanceof LtsJobs jobs) jobs.replaceTable(server);
         if (bean instanceof WorkerLifecycle worker) {
           worker.waitForRelease();
-          server.beforeJobsRun(worker::release);
+          StarterAccess.beforeJobsRun(server, worker::release);
         }
         return bean instanceof Client client ? server.attach(client) : bean;
       }

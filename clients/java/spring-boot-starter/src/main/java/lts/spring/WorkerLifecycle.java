@@ -6,6 +6,7 @@ import lts.Hook;
 import lts.LtsException;
 import lts.ResultListener;
 import lts.ResultReceiver;
+import lts.StarterAccess;
 import lts.Worker;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
@@ -43,7 +44,7 @@ final class WorkerLifecycle implements SmartLifecycle, SmartInitializingSingleto
   @Override
   public void afterSingletonsInstantiated() {
     runners = new RunnerTable(context, client, settings.group());
-    schedules = new DeclaredSchedules(client, settings, context.getEnvironment(), runners.methods());
+    schedules = new DeclaredSchedules(client, settings, context.getEnvironment(), runners);
   }
 
   /** Spring Boot reports its readiness after the last listener of ApplicationReadyEvent has returned. */
@@ -113,7 +114,7 @@ final class WorkerLifecycle implements SmartLifecycle, SmartInitializingSingleto
 
   private Worker newWorker(LtsProperties.WorkerSettings own) {
     if (own.logs() && ClassUtils.isPresent("ch.qos.logback.classic.LoggerContext", getClass().getClassLoader())) RunLogAppender.install();
-    var next = new Worker(client, settings.group()).withoutShutdownHook();
+    var next = StarterAccess.workerWithoutShutdownHook(client, settings.group());
     next.slots(own.slots()).grace(own.grace()).lease(own.lease()).tags(own.tags().toArray(String[]::new));
     context.getBeanProvider(Hook.class).orderedStream().forEach(next::around);
     runners.addTo(next);
