@@ -51,6 +51,7 @@ const library: Library = {
     'batches',
     'durable',
     'step-timeouts',
+    'operates',
   ],
 };
 
@@ -192,6 +193,7 @@ it('has typed jobs, mappers, hooks, traces, batches, namespaces and a context fo
     'no-slots IllegalArgumentException',
     'no-rate IllegalArgumentException',
     `trace 00-${'a'.repeat(32)}-${'b'.repeat(16)}-01`,
+    'baggage {baggage=tenant=acme}',
     'same-type true',
     'other-type INVALID_ARGUMENT',
     'former {"total":1.10,"at":"2026-01-31T10:00+01:00","note":"<","none":null,"bytes":[1]}',

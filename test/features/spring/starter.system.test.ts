@@ -34,7 +34,7 @@ function java(...args: string[]): Program {
 }
 
 function features(group: string, gateway: string, timeout: string): Program {
-  const settings = [`gateway=${gateway}`, `group=${group}`, `timeout=${timeout}`, 'owner=app', 'worker.grace=3m'];
+  const settings = [`gateway=${gateway}`, `group=${group}`, `timeout=${timeout}`, `owner=${group}`, 'worker.grace=3m'];
   return java('Features', ...settings.map((setting) => `--lts.${setting}`));
 }
 
@@ -44,7 +44,7 @@ function features(group: string, gateway: string, timeout: string): Program {
  */
 function starts(group: string): (...words: string[]) => Promise<string> {
   const settings = [`lts.gateway=${server.addresses.grpc}`, `lts.group=${group}`, 'lts.timeout=3m'];
-  const program = java('Starts', ...settings, 'spring.application.name=my shop');
+  const program = java('Starts', ...settings, `spring.application.name=my ${group}`);
   return async (...words) => {
     program.output = '';
     program.child.stdin?.write(`${words.join(';')}\n`);
@@ -293,8 +293,10 @@ it("gives schedules Spring's times, and deletes only those that their owner has 
   }
   const fields = { task_id: 'report', max_retry_times: 2, execution_timeout: 60_000, sharding: { count: 2 } };
   expect((await server.client.schedules.get({ node_group: 'times', task_id: 'report' })).job).toMatchObject(fields);
+  await start('Scheduled', '--cron=@daily', '--lts.revision=3', '--lts.group=moved');
+  expect([await schedulesOf('times'), await schedulesOf('moved')]).toMatchObject([[], [{ task_id: 'report' }]]);
   await start('Scheduled', '--cron=-', '--lts.revision=3');
-  expect(await schedulesOf('times')).toEqual([]);
+  expect(await schedulesOf('moved')).toEqual([]);
 });
 
 // The worker is that of the Java library, whose conformance java.system.test.ts checks.
@@ -321,6 +323,7 @@ describe.runIf(sized(false, true))('with Spring', () => {
       'batches',
       'durable',
       'step-timeouts',
+      'operates',
     ],
   });
 });

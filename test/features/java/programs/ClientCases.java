@@ -1,5 +1,5 @@
 import java.time.*;
-import java.util.List;
+import java.util.*;
 import java.util.concurrent.Callable;
 import lts.*;
 import lts.proto.*;
@@ -31,7 +31,7 @@ public class ClientCases {
       print("nameless", () -> client.schedules("cases").put(job.every(Duration.ofHours(1))));
       for (var hour : new int[] {3, 3, 4}) {
         var nightly = job.taskId("nightly").cron("0 " + hour + " * * *", ZoneOffset.UTC);
-        print("schedule", () -> client.schedules("cases").apply(List.of(nightly), "app", hour));
+        print("schedule", () -> changesOf(client.apply(List.of(nightly), "app", hour)));
       }
       print("unknown", () -> client.run(NewJob.newId()).result(patient));
       var broadcast = client.submit(job.broadcastEveryIndex()).id();
@@ -50,6 +50,12 @@ public class ClientCases {
     var run = client.submit(job);
     run.await(Duration.ofMinutes(3));
     return run.info().message();
+  }
+
+  static Map<String, Object> changesOf(AppliedSchedules applied) {
+    var changes = new TreeMap<String, Object>();
+    applied.changes().forEach(each -> changes.put(each.taskId(), each.change()));
+    return changes;
   }
 
   static Job jobOf(Client client, String id) {

@@ -45,6 +45,12 @@ public record Operations(Client client, String group) {
       case "send" -> client.sendOrStart(INBOX.job(new Bill(100)).taskId(text), "item", action.count()).id();
       case "trigger" -> client.schedules(group).triggerPeriod("monthly", text).id();
       case "backfill" -> client.schedules(group).backfill("monthly", text).size();
+      case "apply" -> {
+        var yearly = JobType.of(text, "bill", Bill.class).job(new Bill(1)).taskId("yearly").cron("@yearly", ZoneOffset.UTC);
+        var applied = client.apply(List.of(yearly), group, action.count());
+        var changes = applied.changes().stream().map(each -> each.change() + " " + each.group());
+        yield applied.isSuperseded() ? "superseded" : changes.sorted().collect(Collectors.joining(","));
+      }
       case "options" -> new Operations(client.withGroup(group + "-idle"), group + "-idle").makeAll();
       default -> throw new IllegalArgumentException(action.name());
     };

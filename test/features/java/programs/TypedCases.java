@@ -21,6 +21,7 @@ public class TypedCases extends ClientCases {
   static final Duration PATIENT = Duration.ofMinutes(3);
   static final JobType<Order, Order> ECHO = JobType.of("echo", Order.class).returns(Order.class).retries(2);
   static final JobType<String, Void> ACT = JobType.of("typed", "act", String.class);
+  static volatile Map<String, String> baggage;
 
   public static void main(String[] args) {
     try (var client = new Client(args[0]).withTimeout(PATIENT).withGroup("typed"); var down = new Client(args[1])) {
@@ -41,8 +42,7 @@ public class TypedCases extends ClientCases {
 
   static List<Long> linesThatDoNotCompile() {
     var code = """
-        import javax.tools.*;
-import lts.*; class Wrong { void play(Client client, Worker worker, JobContext job, JobType<String, Long> type) {
+        import lts.*; class Wrong { void play(Client client, Worker worker, JobContext job, JobType<String, Long> type) {
           Long right = client.submit(type.job("")).result(null);
           String result = client.submit(type.job("")).result(null);
           worker.runner(type, (payload, each) -> "text");
@@ -54,11 +54,15 @@ import lts.*; class Wrong { void play(Client client, Worker worker, JobContext j
     var errors = new DiagnosticCollector<JavaFileObject>();
     var source = SimpleJavaFileObject.forSource(java.net.URI.create("string:///Wrong.java"), code);
     ToolProvider.getSystemJavaCompiler().getTask(null, null, errors, List.of("-proc:none"), null, List.of(source)).call();
-    return errors.getDiagnostics().stream().map(Diagnostic::getLineNumber).distinct().toList();
+    return errors.getDiagnostics().stream().filter(each -> each.getKind() == Diagnostic.Kind.ERROR)
+        .map(Diagnostic::getLineNumber).distinct().toList();
   }
 
   static void runners(Client client) {
     var worker = new Worker(client, "typed").runner(ECHO, (order, job) -> order).voidRunner(ACT, (action, job) -> {
+      if (action.equals("part")) job.runPart(ACT.part("inner", "submit"));
+      if (action.equals("submit")) client.submit(ACT.job("read")).await(PATIENT);
+      if (action.equals("read")) baggage = job.traceHeaders();
       if (action.equals("follow")) client.submit(NewJob.of("typed", "next").requestId("next"));
       if (action.equals("finish")) job.markDone();
       if (action.matches("finish|notice")) while (!Thread.currentThread().isInterrupted()) java.util.concurrent.locks.LockSupport.park();
@@ -75,6 +79,7 @@ import lts.*; class Wrong { void play(Client client, Worker worker, JobContext j
     print("no-rate", () -> ACT.startsPerSecond(Double.NaN));
     resultOf(client, ACT.job("follow").trace("00-" + "a".repeat(32) + "-" + "b".repeat(16) + "-01", null));
     print("trace", () -> jobOf(client, client.runOfRequest("typed", "next").orElseThrow().id()).getTraceParent());
+    print("baggage", () -> resultOf(client, ACT.job("part").baggage("tenant=acme")) + baggage);
     client.submit(ACT.job("").taskId("one").delay(Duration.ofDays(1)));
     print("same-type", () -> client.submit(ACT.job("").taskId("one")).isDuplicate());
     print("other-type", () -> client.submit(ECHO.job(null).taskId("one")));
@@ -121,6 +126,6 @@ import lts.*; class Wrong { void play(Client client, Worker worker, JobContext j
     print("bad-namespace", () -> client.withNamespace("a:b"));
     var weekdays = ACT.job("").cron("0 0 9 ? * 1-5", ZoneId.of("GMT+8"), CronDialect.NODE);
     for (var name : List.of("a", "b"))
-      print("apply", () -> new TreeMap<>(inner.schedules("typed").apply(List.of(weekdays.taskId(name)), "app", 1)));
+      print("apply", () -> changesOf(inner.apply(List.of(weekdays.taskId(name)), "app", 1)));
   }
 }

@@ -49,7 +49,7 @@ public class Mappers {
       group = mapper.getClass().getSimpleName();
       var application = new SpringApplication(Mappers.class);
       application.addInitializers((GenericApplicationContext context) -> context.getBeanFactory().registerSingleton("mapper", mapper));
-      try (var context = application.run("--lts.gateway=" + args[0], "--lts.group=" + group, "--lts.timeout=3m", "--spring.application.name=m")) {
+      try (var context = application.run("--lts.gateway=" + args[0], "--lts.group=" + group, "--lts.timeout=3m", "--spring.application.name=" + group)) {
         client = context.getBean(Client.class);
         playAll();
         if (!mapper.equals("")) playJackson();

@@ -63,7 +63,7 @@ public final class Client implements AutoCloseable {
 
   /** Returns a client without a scheduler, whose calls throw an IllegalStateException. */
   static Client disabled(String reason) {
-    var client = new Client("localhost:7400").withHook(job -> {
+    var client = new Client("localhost:7400").withGroup("disabled").withHook(job -> {
       throw new IllegalStateException(reason);
     });
     client.gateways.closedReason = reason;
@@ -192,7 +192,30 @@ public final class Client implements AutoCloseable {
   }
 
   public ScheduleClient schedules(String group) {
-    return new ScheduleClient(this, group, true);
+    return new ScheduleClient(this, group);
+  }
+
+  /**
+   * Declares all schedules of an application, and deletes its others in all groups. It is safe at each start of each replica. It keeps
+   * what operators have edited: it writes only the fields whose declaration has changed, and deletes no suspended schedule.
+   *
+   * @param owner name of the application
+   * @param revision number from 1 that grows with each deployment. A lower one changes nothing
+   */
+  public AppliedSchedules apply(Collection<? extends NewJob<?>> schedules, String owner, long revision) {
+    return apply(schedules, owner, revision, true);
+  }
+
+  /** As {@link #apply(Collection, String, long)}. Unless {@code keepsEdits}, it overrides what operators have edited. */
+  public AppliedSchedules apply(Collection<? extends NewJob<?>> schedules, String owner, long revision, boolean keepsEdits) {
+    var reply = call(ScheduleServiceGrpc.getApplyAllMethod(), declarationOf(schedules, owner, revision).setKeepEdits(keepsEdits).build());
+    if (reply.getSuperseded()) Log.write(Level.WARNING, "no schedule is applied: " + owner + " has a higher revision than " + revision);
+    for (var change : reply.getChangesList()) {
+      var name = "schedule " + change.getName();
+      if (change.getOutcome() == DefinitionOutcome.DEFINITION_OUTCOME_ENDED) Log.write(Level.WARNING, name + " has ended");
+      change.getWarningsList().forEach(warning -> Log.write(Level.WARNING, name + ": " + warning));
+    }
+    return AppliedSchedules.of(reply);
   }
 
   public LimitClient limits(String group) {
@@ -212,16 +235,10 @@ public final class Client implements AutoCloseable {
     return await(instanceId, Time.now() + Limits.millis("timeout", timeout));
   }
 
-  ApplyDefinitionsResponse apply(ApplyDefinitionsRequest.Builder request, String owner, long revision) {
-    request.setOwner(namespace.full(owner)).setRevision(revision);
-    var reply = call(ScheduleServiceGrpc.getApplyDefinitionsMethod(), request.build());
-    if (reply.getSuperseded()) Log.write(Level.WARNING, "no schedule is applied: " + owner + " has a higher revision than " + revision);
-    for (var change : reply.getChangesList()) {
-      var name = "schedule " + change.getName();
-      if (change.getOutcome() == DefinitionOutcome.DEFINITION_OUTCOME_ENDED) Log.write(Level.WARNING, name + " has ended");
-      change.getWarningsList().forEach(warning -> Log.write(Level.WARNING, name + ": " + warning));
-    }
-    return reply;
+  /** Returns the request of an apply. */
+  ApplyAllRequest.Builder declarationOf(Collection<? extends NewJob<?>> schedules, String owner, long revision) {
+    var request = ApplyAllRequest.newBuilder().setOwner(namespace.full(owner)).setRevision(revision);
+    return request.addAllJobs(schedules.stream().map(this::build).toList());
   }
 
   CancelJobResponse cancel(String group, String instanceId, boolean skipsHandlers) {
@@ -320,10 +337,11 @@ public final class Client implements AutoCloseable {
   }
 
   Job build(NewJob<?> given) {
-    var job = hooks.apply(inGroup(given)).written(codec);
+    NewJob<?> job = hooks.apply(inGroup(given)).written(codec);
     var outer = JobContext.current().map(context -> context.task().getJob()).orElse(null);
-    var inheritsTrace = outer != null && job.fields().getTraceParent().isEmpty();
-    return (inheritsTrace ? job.trace(outer.getTraceParent(), outer.getTraceState()) : job).build(clock);
+    if (outer != null && job.fields().getTraceParent().isEmpty()) job = job.trace(outer.getTraceParent(), outer.getTraceState());
+    if (outer != null && job.fields().getBaggage().isEmpty()) job = job.baggage(outer.getBaggage());
+    return job.build(clock);
   }
 
   /** Logs the warning of a result, and remembers the name of a job in a FailStore. */

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -189,6 +190,15 @@ public final class JobContext {
 
   public Map<String, String> params() {
     return task().getJob().getExtParamsMap();
+  }
+
+  /** Those of the W3C headers traceparent, tracestate and baggage that the job has, for a propagator or for your own calls. */
+  public Map<String, String> traceHeaders() {
+    var job = task().getJob();
+    var headers = new HashMap<>(
+        Map.of("traceparent", job.getTraceParent(), "tracestate", job.getTraceState(), "baggage", job.getBaggage()));
+    headers.values().removeIf(String::isEmpty);
+    return Map.copyOf(headers);
   }
 
   public Instant scheduledTime() {

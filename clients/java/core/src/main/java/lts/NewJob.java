@@ -125,6 +125,11 @@ public final class NewJob<R extends @Nullable Object> {
     return with(fields -> fields.setTraceParent(traceparent).setTraceState(tracestate == null ? "" : tracestate));
   }
 
+  /** W3C baggage, as the text of its header. Default within a runner: that of its job. */
+  public NewJob<R> baggage(String header) {
+    return with(fields -> fields.setBaggage(header));
+  }
+
   public NewJob<R> param(String name, String value) {
     return with(fields -> fields.putExtParams(name, value));
   }

@@ -28,7 +28,7 @@ final class PartEncoder {
     var job = part.job.inner(client.codec).toBuilder();
     var stored = isElsewhere(part) ? proxyOf(job) : job;
     stored.setTaskId(part.name()).setNodeGroup(run.getNodeGroup());
-    stored.setTraceParent(run.getTraceParent()).setTraceState(run.getTraceState());
+    stored.setTraceParent(run.getTraceParent()).setTraceState(run.getTraceState()).setBaggage(run.getBaggage());
     stored.getParentBuilder()
         .setInstanceId(task.getInstanceId())
         .setFencingToken(task.getFencingToken())

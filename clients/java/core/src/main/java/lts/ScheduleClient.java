@@ -2,15 +2,12 @@ package lts;
 
 import com.google.protobuf.ByteString;
 import java.lang.System.Logger.Level;
-import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import lts.proto.*;
 
 /**
- * Manages the schedules of one group, each by its task id. {@link #put}, {@link #apply} and {@link #get} need the role submit,
+ * Manages the schedules of one group, each by its task id. {@link #put} and {@link #get} need the role submit,
  * and the other calls the role operate.
  */
 public final class ScheduleClient {
@@ -19,12 +16,10 @@ public final class ScheduleClient {
 
   private final Client client;
   private final String group;
-  private final boolean keepsEdits;
 
-  ScheduleClient(Client client, String group, boolean keepsEdits) {
+  ScheduleClient(Client client, String group) {
     this.client = client.withGroup(group);
     this.group = group;
-    this.keepsEdits = keepsEdits;
   }
 
   /** Makes a schedule exist as given, also after a delete. A suspended one stays suspended. The job needs a task id and times. */
@@ -110,50 +105,13 @@ public final class ScheduleClient {
     return LtsException.unlessNotFound(() -> client.call(ScheduleServiceGrpc.getDeleteScheduleMethod(), request)).isPresent();
   }
 
-  /** Short for {@code keepEdits(true)}. */
-  public ScheduleClient keepEdits() {
-    return keepEdits(true);
-  }
-
-  /**
-   * Returns a client whose {@link #apply} keeps what operators have edited, as by default, or else overrides it. To keep edits, it
-   * writes only the fields whose declaration has changed, and deletes no suspended schedule.
-   */
-  public ScheduleClient keepEdits(boolean keeps) {
-    return new ScheduleClient(client, group, keeps);
-  }
-
-  /**
-   * Declares all schedules of an application in the group, and deletes its others. It is safe at each start of each replica.
-   *
-   * @param owner name of the application
-   * @param revision number that grows with each deployment. A lower one changes nothing
-   * @return the changes by task id
-   */
-  public Map<String, Change> apply(Collection<? extends NewJob<?>> schedules, String owner, long revision) {
-    var request = ApplyDefinitionsRequest.newBuilder().setNodeGroup(group).setKeepEdits(keepsEdits);
-    schedules.forEach(schedule -> request.addJobs(client.build(schedule)));
-    var changes = new LinkedHashMap<String, Change>();
-    for (var change : client.apply(request, owner, revision).getChangesList()) changes.put(change.getName(), changeOf(change.getOutcome()));
-    return changes;
-  }
-
-  /** Throws INVALID_ARGUMENT with this text, unless an {@link #apply} would leave the schedule as it is. */
-  void requireApplied(NewJob<?> schedule, String owner, long revision, String refusal) {
-    var request = ApplyDefinitionsRequest.newBuilder().setNodeGroup(group).setOwner(client.namespace.full(owner)).setRevision(revision);
-    request.addJobs(client.build(schedule)).setDryRun(true).setKeepUnlisted(true).setKeepEdits(true);
-    var changes = client.call(ScheduleServiceGrpc.getApplyDefinitionsMethod(), request.build()).getChangesList();
-    if (changes.stream().map(each -> changeOf(each.getOutcome())).anyMatch(each -> each != Change.UNCHANGED && each != Change.ENDED))
-      throw new LtsException("INVALID_ARGUMENT", refusal, false, null);
-  }
-
   private Run<String> trigger(TriggerScheduleRequest.Builder request) {
     var reply = client.call(ScheduleServiceGrpc.getTriggerScheduleMethod(), request.setNodeGroup(group).build());
     reply.getWarningsList().forEach(warning -> Log.write(Level.WARNING, "schedule " + request.getTaskId() + ": " + warning));
     return client.run(reply.getInstanceId());
   }
 
-  private static Change changeOf(DefinitionOutcome outcome) {
+  static Change changeOf(DefinitionOutcome outcome) {
     return switch (outcome) {
       case DEFINITION_OUTCOME_CREATED -> Change.CREATED;
       case DEFINITION_OUTCOME_DELETED -> Change.DELETED;

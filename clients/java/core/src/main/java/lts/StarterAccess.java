@@ -2,9 +2,11 @@ package lts;
 
 import java.lang.reflect.Type;
 import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import lts.proto.Job;
+import lts.proto.ScheduleServiceGrpc;
 import lts.proto.TypeRules;
 import org.jspecify.annotations.Nullable;
 
@@ -68,8 +70,11 @@ public final class StarterAccess {
   }
 
   /** Throws INVALID_ARGUMENT with this text, unless an apply would leave the schedule as it is. */
-  public static void requireApplied(ScheduleClient schedules, NewJob<?> schedule, String owner, long revision, String refusal) {
-    schedules.requireApplied(schedule, owner, revision, refusal);
+  public static void requireApplied(Client client, NewJob<?> schedule, String owner, long revision, String refusal) {
+    var request = client.declarationOf(List.of(schedule), owner, revision).setDryRun(true).setKeepUnlisted(true).build();
+    for (var each : AppliedSchedules.of(client.call(ScheduleServiceGrpc.getApplyAllMethod(), request)).changes())
+      if (each.change() != ScheduleClient.Change.UNCHANGED && each.change() != ScheduleClient.Change.ENDED)
+        throw new LtsException("INVALID_ARGUMENT", refusal, false, null);
   }
 
   /** Lets a test server take the place of the table lts_submit. */

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.core.env.Environment;
 import org.springframework.util.Assert;
 
-/** The schedules of {@link LtsSchedule}. One call applies them all, and deletes the owner's others in the group. */
+/** The schedules of {@link LtsSchedule}. One call applies them all, and deletes the owner's others in all groups. */
 final class DeclaredSchedules {
   private static final Logger LOG = LoggerFactory.getLogger("lts");
   private static final long RETRY_MS = 1_000;
@@ -69,10 +69,9 @@ final class DeclaredSchedules {
   /** Returns whether the scheduler has answered for good. */
   private boolean apply() {
     try {
-      var schedules = client.schedules(settings.group());
-      ambiguities.forEach((job, refusal) -> StarterAccess.requireApplied(schedules, job, owner, settings.revision(), refusal));
-      var changes = schedules.keepEdits(settings.keepEdits()).apply(jobs, owner, settings.revision());
-      changes.forEach((name, change) -> LOG.info("schedule {}: {}", name, change));
+      ambiguities.forEach((job, refusal) -> StarterAccess.requireApplied(client, job, owner, settings.revision(), refusal));
+      var changes = client.apply(jobs, owner, settings.revision(), settings.keepEdits()).changes();
+      changes.forEach(each -> LOG.info("schedule {} of group {}: {}", each.taskId(), each.group(), each.change()));
       failure = null;
       return true;
     } catch (LtsException error) {

@@ -6,16 +6,16 @@ import io.micrometer.observation.transport.ReceiverContext;
 import io.micrometer.observation.transport.SenderContext;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import lts.Hook;
 import lts.JobContext;
 import lts.NewJob;
 import lts.Runner;
-import lts.proto.Job;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.MDC;
 import org.springframework.core.PriorityOrdered;
 
-/** Gives each attempt its MDC and a Micrometer observation, and carries traces from submitters to runners. */
+/** Gives each attempt its MDC and a Micrometer observation, and carries traces and baggage from submitters to runners. */
 final class Observations implements Hook, PriorityOrdered {
   private final ObservationRegistry registry;
 
@@ -33,7 +33,7 @@ final class Observations implements Hook, PriorityOrdered {
     var fields = job.task().getJob();
     var type = fields.getType().isEmpty() ? "default" : fields.getType();
     var names = Map.of("lts.run", job.task().getInstanceId(), "lts.task", fields.getTaskId(), "lts.attempt", "" + job.task().getAttempt());
-    var observation = Observation.createNotStarted("lts.attempt", () -> contextOf(fields), registry)
+    var observation = Observation.createNotStarted("lts.attempt", () -> contextOf(job), registry)
         .contextualName("process " + fields.getNodeGroup())
         .lowCardinalityKeyValue("lts.group", fields.getNodeGroup())
         .lowCardinalityKeyValue("lts.type", type);
@@ -51,7 +51,7 @@ final class Observations implements Hook, PriorityOrdered {
     }
   }
 
-  /** Gives a job without a trace the current one. */
+  /** Gives a job the current trace and baggage, unless it has its own. */
   NewJob<?> addTrace(NewJob<?> job) {
     var headers = new HashMap<String, String>();
     var context = new SenderContext<Map<String, String>>(Map::put);
@@ -60,13 +60,16 @@ final class Observations implements Hook, PriorityOrdered {
     return job.with(fields -> {
       if (fields.getTraceParent().isEmpty())
         fields.setTraceParent(headers.getOrDefault("traceparent", "")).setTraceState(headers.getOrDefault("tracestate", ""));
+      if (fields.getBaggage().isEmpty()) fields.setBaggage(headers.getOrDefault("baggage", ""));
     });
   }
 
-  private static ReceiverContext<Map<String, String>> contextOf(Job job) {
+  private static ReceiverContext<Map<String, String>> contextOf(JobContext job) {
     var context = new ReceiverContext<Map<String, String>>(Map::get);
-    var startsTrace = job.getTraceParent().isEmpty() || job.getTraceState().contains("lts=link");
-    context.setCarrier(startsTrace ? Map.of() : Map.of("traceparent", job.getTraceParent(), "tracestate", job.getTraceState()));
+    var headers = new HashMap<>(job.traceHeaders());
+    // Such a job starts a trace of its own.
+    if (headers.getOrDefault("tracestate", "").contains("lts=link")) headers.keySet().retainAll(Set.of("baggage"));
+    context.setCarrier(headers);
     return context;
   }
 }
