@@ -29,10 +29,11 @@ export function expandRequest(
 ): Request | Promise<Request> {
   const rpc = rpcAt(path);
   if (rpc?.scope === 'jobs') return withSubmittedJobs(request as Message, deps.newId);
-  if (rpc === undefined || typeof rpc.scope === 'string') return request;
+  if (rpc === undefined) return request;
   const { job, jobs, instance_id: id } = typesOf(rpc.name).request.fields;
   const jobField = job ?? jobs;
   if (jobField !== undefined) return withSchedules(rpc, request, jobField.id, deps.newId);
+  if (typeof rpc.scope === 'string') return request;
   // Reads find a run without its group, and the id of a new run names no existing one.
   if (id === undefined || rpc.effect === 'read' || rpc.idField === 'instance_id') return request;
   const message = decoded(rpc, request);

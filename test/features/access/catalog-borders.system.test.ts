@@ -62,6 +62,19 @@ it('a namespace that is at its limit of failure handlers does not block another'
   await expect(declare('full:more', 1)).rejects.toThrow('namespace full can have 1000 failure handlers');
 });
 
+it('ApplyAll changes and reveals nothing in the groups of its owner that the caller lacks', async () => {
+  const applyAll = (roles: string, ...groups: string[]): Promise<ResponseOf<'ScheduleService/ApplyAll'>> => {
+    const jobs = groups.map((node_group) => ({ node_group, task_id: 'close', cron_expression: '0 0 1 1 *' }));
+    return call(roles, 'ScheduleService/ApplyAll', { owner: 'books', revision: 1, jobs });
+  };
+  await applyAll('submit:books-*', 'books-eu', 'books-us');
+  await expect(applyAll('submit:books-eu', 'books-us')).rejects.toMatchObject(refused);
+  const deleted = { node_group: 'books-eu', outcome: 'DEFINITION_OUTCOME_DELETED' };
+  expect((await applyAll('submit:books-eu')).changes).toMatchObject([deleted]);
+  const kept = { node_group: 'books-us', outcome: 'DEFINITION_OUTCOME_UNCHANGED' };
+  expect((await applyAll('submit:books-*', 'books-us')).changes).toMatchObject([kept]);
+});
+
 it('a name in a namespace needs the role there, and so does a reference to its calendar', async () => {
   await put('operate:prod:*', 'prod:days', closed('2090-01-02'));
   const built = { calendar: { bases: ['prod:days'] } };

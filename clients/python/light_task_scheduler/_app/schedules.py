@@ -35,19 +35,12 @@ def apply_schedules(client: Client, owner: str, revision: int, schedules: list[J
     if revision < 1:
         raise ValueError("the revision must be at least 1")
     owner = in_namespace(client._namespace, owner, "node_group")
-    jobs = [_with_count(_declared(client, owner, revision, each)) for each in schedules]
+    jobs = [_declared(client, owner, revision, each) for each in schedules]
     request = {"owner": owner, "revision": revision, "jobs": jobs, "keep_edits": keep_edits}
     reply = client.call("ScheduleService/ApplyAll", request)
     applied = Applied([_change_of(each) for each in reply.get("changes", ())], reply.get("superseded", False))
     _log_applied(owner, revision, applied)
     return applied
-
-
-def _with_count(job: Json) -> Json:
-    """ApplyAll reads a missing repeat_count as 0 runs, so an interval without an end says -1."""
-    has_interval = job.get("repeat_interval") or job.get("repeatInterval")
-    has_end = job.keys() & {"repeat_count", "repeatCount", "daily_window", "dailyWindow"}
-    return {**job, "repeat_count": -1} if has_interval and not has_end else job
 
 
 def _change_of(change: Json) -> AppliedChange:

@@ -32,6 +32,10 @@ export const definitionRpcs: Record<string, RequestRpc> = {
       refused('nothing', {}, /owner is ""/),
       refused('the revision 0', { owner: 'app', revision: 0 }, /revision is 0/),
       refused('a job without a group', { owner: 'app', jobs: [{ ...job, node_group: '' }] }, /node_group is ""/),
+      taken('an interval without a count', {
+        owner: 'hourly',
+        jobs: [{ node_group: 'declared', task_id: 'hourly', repeat_interval: 3_600_000 }],
+      }),
       refused('a job twice', { owner: 'app', jobs: [job, job] }, /has it twice/),
     ],
   },
