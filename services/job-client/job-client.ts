@@ -219,7 +219,7 @@ export class JobClient {
 
   #submitInTransaction(job: JobInput, db: Transaction): Promise<SubmittedTypedJob> {
     const { row, reply } = preparedRow(job, this.#namespace, this.#tracer, this.#nodeGroup);
-    return Promise.resolve(insertRow(db, row)).then(() => this.#runOf(job, reply));
+    return insertRow(db, row).then(() => this.#runOf(job, reply));
   }
 
   /** A start bypasses the FailStore, because its message cannot wait there. */

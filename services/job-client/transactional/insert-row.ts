@@ -4,13 +4,20 @@ import type { SubmitRow, Transaction } from './types.ts';
 const insertSql = (first: string, second: string): string =>
   `INSERT INTO lts_submit (node_group, job) VALUES (${first}, ${second})`;
 
-/** Inserts a row into lts_submit. Returns what the driver returns, which may be a promise. Throws INVALID_ARGUMENT. */
-export function insertRow(db: Transaction, row: SubmitRow): unknown {
+/** Inserts a row into lts_submit. Throws INVALID_ARGUMENT. */
+export function insertRow(db: Transaction, row: SubmitRow): Promise<unknown> {
+  const query = queryOf(db, row) as Partial<PromiseLike<unknown>> | undefined;
+  // The query of an ORM starts at its `then`. Promise.resolve calls that later, when a synchronous transaction has ended.
+  return Promise.resolve(query?.then?.((value) => value));
+}
+
+function queryOf(db: Transaction, row: SubmitRow): unknown {
   const values = [row.node_group, row.job];
   // The transactions of Knex and postgres.js are functions with members.
   if (typeof db === 'function' && Object.keys(db).length === 0) return db(row);
   if (typeof db === 'object' && db !== null) {
-    if ('$executeRaw' in db)
+    // Only the client around all transactions has $connect.
+    if ('$executeRaw' in db && !('$connect' in db))
       return db.$executeRaw`INSERT INTO lts_submit (node_group, job) VALUES (${row.node_group}, ${row.job})`;
     // A pool has neither this member nor the next, and would insert outside the transaction.
     if ('escapeLiteral' in db) return db.query(insertSql('$1', '$2'), values);

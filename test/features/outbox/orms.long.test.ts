@@ -82,3 +82,8 @@ it('Drizzle creates the table lts_submit as the command does, and both ORMs inse
   await eventually(async () => mailed.length >= 3 && (await db.query('SELECT FROM lts_submit', [])).length === 0);
   expect(mailed.toSorted()).toEqual(['drizzle committed', 'prisma committed', 'prisma row']);
 });
+
+it('a submit in a synchronous transaction of Drizzle is rolled back with it', async () => {
+  const env = { GATEWAY: `127.0.0.1:${await lastingPort()}` };
+  await expect(app.run([process.execPath, 'drizzle-sqlite.mjs'], env)).resolves.toBe('');
+});

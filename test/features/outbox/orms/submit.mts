@@ -37,6 +37,7 @@ for (const [name, transaction] of Object.entries(transactions)) {
   );
   await transaction(mail(`${name} committed`), () => undefined);
 }
+assert.throws(() => client.submit({ task_id: 'outside', node_group: 'shop' }, { db: prisma }), /db is no transaction/);
 await client.close();
 await prisma.$disconnect();
 await db.$client.end();
