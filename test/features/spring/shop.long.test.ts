@@ -173,6 +173,11 @@ it('each order is charged once across a deployment and a killed tracker', async 
   const count = async (condition: string): Promise<number | null> =>
     (await sql.query(`select from invoice where ${condition}`)).rowCount;
   await eventually(async () => (await count('settled')) === 13);
+  // As in a rerun, the job starts a trace of its own, and keeps its tenant.
+  const rerun = { trace_parent: `00-${trace}-b7ad6b7169203331-01`, trace_state: 'lts=link', baggage: 'tenant=again' };
+  await server.client.submit({ node_group: 'shop', task_id: 'rerun', type: 'faulty', ...rerun });
+  await next.says('for {tenant=again}');
+  expect(next.output).not.toContain(`${trace} for {tenant=again}`);
 
   await holdOrders(next, 14);
   await server.kill();

@@ -35,6 +35,17 @@ public class Interrupts {
     insertAround(job, Interrupts::takeInterrupt);
   }
 
+  /** Its checked exception must not commit the first rows. */
+  @LtsRunner("halfway") @Transactional public void halfway(JobContext job) throws InterruptedException {
+    for (int number = 1; number <= 5; number++) {
+      if (number == 3 && job.attempt() == 1) {
+        System.out.println("halfway waits");
+        Thread.sleep(Long.MAX_VALUE);
+      }
+      rows.insert(job, number);
+    }
+  }
+
   /** The interrupt ends its query. */
   @LtsRunner("queries") public void queries(JobContext job) {
     insertAround(job, rows::awaitLock);

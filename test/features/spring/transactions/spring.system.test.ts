@@ -118,7 +118,7 @@ it('a runner that returns after its interrupt has not succeeded, unless it says 
   const old = startApplication();
   await sql.query('select pg_advisory_lock(1)');
   for (const style of styles) await submit(style, { type: 'leaves', payload: style });
-  for (const task of [...finishing, 'deployed']) await submit(task);
+  for (const task of [...finishing, 'deployed', 'halfway']) await submit(task);
   for (const task of ['ignores', 'queries']) await submit(task, { on_worker_loss: 'FAIL' });
   await submit('cancelled', { type: 'leaves', payload: 'sleeps' });
   for (const task of [...styles, 'marks-done', 'ignores', 'cancelled'])
@@ -126,6 +126,7 @@ it('a runner that returns after its interrupt has not succeeded, unless it says 
   await eventually(async () => (await rowsOf('saves-after-commit')).length === 3);
   await eventually(async () => (await sql.query('select from pg_locks where not granted')).rowCount === 2);
   await old.says('deployed waits');
+  await old.says('halfway waits');
 
   await server.client.cancel(nameOf('cancelled'));
   expect.soft(await outcomeOf('cancelled')).toBe('CANCELLED [1,2]');
@@ -138,7 +139,7 @@ it('a runner that returns after its interrupt has not succeeded, unless it says 
   await sql.query('select pg_advisory_unlock(1)');
   await old.exited;
   startApplication();
-  for (const task of [...styles, ...finishing, 'deployed']) expect.soft(await outcomeOf(task), task).toBe(allRows);
+  for (const task of [...styles, ...finishing, 'deployed', 'halfway']) expect.soft(await outcomeOf(task), task).toBe(allRows);
   expect.soft(await outcomeOf('ignores')).toBe('LOST [1,2,3,4,5]');
 });
 

@@ -16,12 +16,15 @@ public interface Hook {
       try {
         return next.run(job);
       } catch (Throwable error) {
+        // On a virtual thread, a pending interrupt would close each socket that the report waits for.
+        var wasInterrupted = Thread.interrupted();
         try {
           if (job.isFailure(error)) report.accept(job, Outcomes.unwrapped(error));
         } catch (RuntimeException unreported) {
           // The error of the runner decides whether the job is retried.
           Log.write(Level.WARNING, "the error of " + job.attempt + " is not reported: " + Outcomes.describe(unreported));
         }
+        if (wasInterrupted) Thread.currentThread().interrupt();
         throw error;
       }
     };

@@ -92,6 +92,16 @@ public final class JobContext {
     return task().getInstanceId();
   }
 
+  /** The name of the job's type. */
+  public String type() {
+    return attempt.type();
+  }
+
+  /** The {@link NewJob#key key} of the job, or the empty text. */
+  public String key() {
+    return task().getJob().getLimitKey();
+  }
+
   /** The task id of the job, or the name of a step or part. */
   public String taskId() {
     return task().getJob().getTaskId();

@@ -87,4 +87,9 @@ public final class StarterAccess {
   public static void beforeJobsRun(TestServer server, Runnable action) {
     server.beforeJobsRun(action);
   }
+
+  /** Whether this thread runs a job that the worker has asked to stop. */
+  public static boolean isInStoppedJob() {
+    return JobContext.current().filter(job -> job.attempt.mustStop()).isPresent();
+  }
 }

@@ -7,6 +7,7 @@ import io.micrometer.observation.transport.SenderContext;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
 import lts.Hook;
 import lts.JobContext;
 import lts.NewJob;
@@ -31,7 +32,7 @@ final class Observations implements Hook, PriorityOrdered {
   @Override
   public @Nullable Object around(JobContext job, Runner next) throws Exception {
     var fields = job.task().getJob();
-    var type = fields.getType().isEmpty() ? "default" : fields.getType();
+    var type = job.type();
     var names = Map.of("lts.run", job.task().getInstanceId(), "lts.task", fields.getTaskId(), "lts.attempt", "" + job.task().getAttempt());
     var observation = Observation.createNotStarted("lts.attempt", () -> contextOf(job), registry)
         .contextualName("process " + fields.getNodeGroup())
@@ -64,11 +65,20 @@ final class Observations implements Hook, PriorityOrdered {
     });
   }
 
+  /** Returns the header of a new trace, which is sampled unless the job's own one is not. */
+  private static String newTraceParent(JobContext job) {
+    var ids = ThreadLocalRandom.current();
+    var flags = job.traceHeaders().getOrDefault("traceparent", "").endsWith("-00") ? "00" : "01";
+    return "00-%016x%016x-%016x-%s".formatted(ids.nextLong(), ids.nextLong(), ids.nextLong(), flags);
+  }
+
   private static ReceiverContext<Map<String, String>> contextOf(JobContext job) {
     var context = new ReceiverContext<Map<String, String>>(Map::get);
     var headers = new HashMap<>(job.traceHeaders());
     // Such a job starts a trace of its own.
     if (headers.getOrDefault("tracestate", "").contains("lts=link")) headers.keySet().retainAll(Set.of("baggage"));
+    // Brave reads baggage only beside a parent, so the new trace gets one.
+    if (headers.containsKey("baggage")) headers.computeIfAbsent("traceparent", _ -> newTraceParent(job));
     context.setCarrier(headers);
     return context;
   }

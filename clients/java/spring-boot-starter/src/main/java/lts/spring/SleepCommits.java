@@ -5,6 +5,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 import lts.Sleep;
+import lts.StarterAccess;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -82,7 +83,8 @@ final class SleepCommits {
     /** A rule that names the class itself, as {@code rollbackFor = Sleep.class} does, still holds. */
     @Override
     public boolean rollbackOn(Throwable error) {
-      if (!isSleep(error)) return declared.rollbackOn(error);
+      // An interrupt arrives as a checked exception, after which Spring would commit half of the work that then runs again.
+      if (!isSleep(error)) return declared.rollbackOn(error) || StarterAccess.isInStoppedJob();
       var isNamed = declared instanceof RuleBasedTransactionAttribute ruled
           && ruled.getRollbackRules().stream().anyMatch(rule -> rule.getDepth(error) == 0 && !(rule instanceof NoRollbackRuleAttribute));
       if (isNamed) SleepRollbacks.expectRollback();
