@@ -2,6 +2,7 @@ package lts
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -53,7 +54,9 @@ type Attempt struct {
 	journalCalls *journalCalls
 	durable      atomic.Pointer[durableRun]
 	isMarkedDone atomic.Bool
-	feed         feedWriter
+	// handlerCtx is the context that the middleware has passed on.
+	handlerCtx atomic.Pointer[context.Context]
+	feed       feedWriter
 
 	mutex                            sync.Mutex
 	saves                            int64

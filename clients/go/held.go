@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"go.opentelemetry.io/otel/trace"
@@ -31,7 +32,9 @@ type heldAttempt struct {
 	shortLog                      shortLog
 	// hasToldOfWait is true once the tracker knows that the attempt waits for parts.
 	hasToldOfWait bool
-	end           *ltspb.EndTaskRequest
+	// isFailureReported is true once OnError has been called.
+	isFailureReported atomic.Bool
+	end               *ltspb.EndTaskRequest
 }
 
 func (h *heldAttempt) jobType() string { return cmp.Or(h.task.Job.Type, "default") }
@@ -96,7 +99,7 @@ func (s *session) begin(task *ltspb.Task, leasedAt time.Time) {
 // reportFailure calls OnError. The cause is nil if the handler has returned no error.
 func (s *session) reportFailure(h *heldAttempt, end *ltspb.EndTaskRequest, cause error) {
 	isLastLater := end.Outcome == ltspb.AttemptOutcome_ATTEMPT_OUTCOME_LATER && h.attempt.RetriesLeft == 0
-	if s.OnError == nil || !isFailure(end) && !isLastLater {
+	if s.OnError == nil || !isFailure(end) && !isLastLater || h.isFailureReported.Swap(true) {
 		return
 	}
 	// Trackers of errors name an event after the type of the outermost error.
@@ -104,7 +107,8 @@ func (s *session) reportFailure(h *heldAttempt, end *ltspb.EndTaskRequest, cause
 		cause = chosen.error
 	}
 	cause = cmp.Or(cause, errors.New(end.Message))
-	if err := recovering(func() error { s.OnError(context.WithoutCancel(h.ctx), h.attempt, cause); return nil }); err != nil {
+	ctx := *cmp.Or(h.attempt.handlerCtx.Load(), &h.ctx)
+	if err := recovering(func() error { s.OnError(context.WithoutCancel(ctx), h.attempt, cause); return nil }); err != nil {
 		h.log.Warn("lts: OnError has failed", "error", err)
 	}
 }
@@ -227,7 +231,7 @@ func (c *journalCalls) limitStep(name string, timeout time.Duration) *time.Timer
 	return time.AfterFunc(timeout+wait, func() {
 		err := DoNotRetry(fmt.Errorf("step %s still runs %v after its timeout, so its outcome is unknown; pass its context on", name, wait))
 		_ = c.held.attempt.durable.Load().Fail(err)
-		c.session.post(func() { c.session.finish(c.held, c.held.failed(err)) })
+		c.session.post(func() { c.session.abandon(c.held, err) })
 	})
 }
 
@@ -258,8 +262,15 @@ func (s *session) supervise(h *heldAttempt) {
 	}
 	// At a shutdown, the job must not go to another worker before this process has ended.
 	if stop != ErrShutdown && time.Since(h.stoppedAt) > s.stopWaitAfter(h.timeout) {
-		s.finish(h, h.failed(errors.New("the handler ignores its context, and may still be running")))
+		s.abandon(h, errors.New("the handler ignores its context, and may still be running"))
 	}
+}
+
+// abandon ends an attempt whose handler has not returned.
+func (s *session) abandon(h *heldAttempt, cause error) {
+	end := h.failed(cause)
+	go s.reportFailure(h, proto.CloneOf(end), cause)
+	s.finish(h, end)
 }
 
 // finish records the first end of an attempt.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"iter"
+	"reflect"
 	"strings"
 	"time"
 
@@ -15,7 +16,9 @@ const listPageSize = 200
 
 // Filter selects among the runs of a type. A zero field selects all.
 type Filter struct {
-	States           []State
+	States []State
+	// OpenFailures selects the failures that nobody has retried or dismissed. A repaired run keeps the state Failed.
+	OpenFailures     bool
 	TaskID, LimitKey string
 	// Text is searched in the task id, the title, the description and the result or error.
 	Text string
@@ -34,6 +37,18 @@ func (f Filter) states() (states []ltspb.InstanceState, err error) {
 	return states, nil
 }
 
+func (f Filter) failureState() ltspb.FailureState {
+	if f.OpenFailures {
+		return ltspb.FailureState_FAILURE_STATE_OPEN
+	}
+	return ltspb.FailureState_FAILURE_STATE_UNSPECIFIED
+}
+
+// requireAny refuses a zero filter for a change, since an empty variable would select the runs of all customers.
+func (f Filter) requireAny() error {
+	return require(!reflect.ValueOf(f).IsZero(), "the filter", "{}", "a field; States or OpenFailures alone select the runs of all keys")
+}
+
 // ListedRun is a run of JobType.List. Its Message has at most the first KiB of a result.
 type ListedRun[T any] struct {
 	RunStatus
@@ -41,7 +56,7 @@ type ListedRun[T any] struct {
 	Payload  T
 }
 
-// List yields the runs of the type that match, newest first, page by page. A run whose payload does not fit comes with an
+// List yields the runs, steps and parts of the type that match, newest first, page by page. A run whose payload does not fit comes with an
 // error, and the list goes on. The error of a call ends it.
 func (t JobType[T]) List(ctx context.Context, c *Client, filter Filter) iter.Seq2[ListedRun[T], error] {
 	return func(yield func(ListedRun[T], error) bool) {
@@ -49,6 +64,7 @@ func (t JobType[T]) List(ctx context.Context, c *Client, filter Filter) iter.Seq
 		request := &ltspb.ListInstancesRequest{
 			NodeGroup: t.group, Type: t.name, States: states, TaskId: filter.TaskID, LimitKey: filter.LimitKey, Text: filter.Text,
 			TimeFrom: millisecondsOf(filter.From), TimeBefore: millisecondsOf(filter.Before), WithJobs: true, PageSize: listPageSize,
+			FailureState: filter.failureState(), WithParts: true,
 		}
 		for err == nil {
 			var page ltspb.ListInstancesResponse

@@ -99,7 +99,7 @@ func (a *Attempt) RunPart[R any](ctx context.Context, part Part[R]) (result R, e
 // RunParts runs a batch of parts, and waits for them without using a slot. A later attempt or a rerun that gives a name
 // again finds the first part, so only open work runs. The outcome covers every part that was ever given to this batch.
 // Failed parts fail the run, unless the handler calls Failed or Results. Return an error of RunParts from the handler.
-// It reads the parts as it needs them, so they may come from a cursor. For a slice, pass slices.Values(parts).
+// It reads the parts as it needs them, and may wait in between, so their iterator must hold no connection. For a slice, pass slices.Values(parts).
 func (a *Attempt) RunParts[R any](ctx context.Context, batch string, parts iter.Seq[Part[R]], options PartsOptions) (EndedParts[R], error) {
 	run := a.runBatch
 	if durable := a.durable.Load(); durable != nil {

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"go.opentelemetry.io/otel/attribute"
+
 	"light-task-scheduler/lts/internal/ltspb"
 )
 
@@ -44,14 +46,15 @@ func prepareSubmit(ctx context.Context, job *ltspb.Job, now time.Time) Run {
 	return Run{ID: job.InstanceId, group: job.NodeGroup, requestID: job.GetRequestId()}
 }
 
-func (c *Client) submit(ctx context.Context, job *ltspb.Job) (_ Run, err error) {
+func (c *Client) submit(ctx context.Context, job *ltspb.Job) (run Run, err error) {
 	ctx, span := startSendSpan(ctx, job)
-	defer func() { endSendSpan(span, job.InstanceId, err) }()
-	run := prepareSubmit(ctx, job, c.now())
+	defer func() { endSendSpan(span, run.ID, err) }()
+	run = prepareSubmit(ctx, job, c.now())
 	var reply ltspb.SubmitJobResponse
 	if err := c.call(ctx, "/lts.v1.JobService/SubmitJob", &ltspb.SubmitJobRequest{Job: job}, &reply); err != nil {
 		return run, err
 	}
+	span.SetAttributes(attribute.String("lts.outcome", strings.TrimPrefix(reply.GetResult().GetOutcome().String(), "SUBMIT_OUTCOME_")))
 	return c.acceptedRun(ctx, run, reply.GetResult()), nil
 }
 

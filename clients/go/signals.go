@@ -83,8 +83,10 @@ func (t JobType[T]) SendOrStart(ctx context.Context, c *Client, payload T, messa
 }
 
 // startWithoutFailStore submits a job for a message, which cannot wait in a FailStore.
-func (c *Client) startWithoutFailStore(ctx context.Context, job *ltspb.Job) (Run, error) {
-	run := prepareSubmit(ctx, job, c.now())
+func (c *Client) startWithoutFailStore(ctx context.Context, job *ltspb.Job) (run Run, err error) {
+	ctx, span := startSendSpan(ctx, job)
+	defer func() { endSendSpan(span, run.ID, err) }()
+	run = prepareSubmit(ctx, job, c.now())
 	results, err := c.submitJobs(ctx, &ltspb.SubmitJobsRequest{Jobs: []*ltspb.Job{job}, NoFailStore: true})
 	if err != nil {
 		return run, err

@@ -3,6 +3,7 @@ package lts
 import (
 	"cmp"
 	"context"
+	"errors"
 	"strings"
 
 	"go.opentelemetry.io/otel"
@@ -60,7 +61,8 @@ func endSendSpan(span trace.Span, id string, err error) {
 		span.SetAttributes(attribute.String("messaging.message.id", id))
 	}
 	if err != nil {
-		failSpan(span, "REJECTED", err.Error())
+		refusal, _ := errors.AsType[*Error](err)
+		failSpan(span, cmp.Or(refusal, &Error{Reason: "_OTHER"}).Reason, err.Error())
 	}
 	span.End()
 }

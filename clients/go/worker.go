@@ -83,6 +83,7 @@ func (w *Worker) Run(ctx context.Context) error {
 	handlers := map[string]Handler{}
 	for name, handler := range w.handlers {
 		handlers[name] = func(ctx context.Context, attempt *Attempt) error {
+			attempt.handlerCtx.Store(&ctx)
 			return recovering(func() error { return handler(ctx, attempt) })
 		}
 		for _, wrap := range slices.Backward(w.middleware) {

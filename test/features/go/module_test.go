@@ -287,6 +287,8 @@ func TestRefusals(t *testing.T) {
 	failure, _ := errors.AsType[*lts.Error](err)
 	equal(t, []any{failure.Reason, failure.Transient, errors.Is(err, context.DeadlineExceeded)}, "[UNREACHABLE true true]")
 	contains(t, client.ReceiveResults(ctx, "no group", nil), "submit_node_group")
+	_, err = lts.Define[int](t.Name(), "job").CancelAll(ctx, client, lts.Filter{LimitKey: ""})
+	contains(t, err, "the filter is")
 	worker := lts.NewWorker(client, "no group", lts.WorkerOptions{})
 	contains(t, worker.Run(ctx), "needs a handler")
 	lts.Define[int]("no group", "job").Returns[any]().Handle(worker, echo)
@@ -385,12 +387,14 @@ func TestSaveAtShutdown(t *testing.T) {
 
 func TestIgnoredContext(t *testing.T) {
 	t.Parallel()
-	begun := make(chan bool, 2)
-	kind, stop := serve(t, lts.WorkerOptions{Slots: 1, Grace: 1, StopWait: 4 * time.Second}, func(context.Context, *lts.Job[int]) (any, error) {
+	begun, reported := make(chan bool, 2), make(chan error, 2)
+	onError := func(_ context.Context, _ *lts.Attempt, err error) { reported <- err }
+	kind, stop := serve(t, lts.WorkerOptions{Slots: 1, Grace: 1, StopWait: 4 * time.Second, OnError: onError}, func(context.Context, *lts.Job[int]) (any, error) {
 		begun <- true
 		select {}
 	})
 	contains(t, resultOf(kind.Submit(ctx, client, 0, lts.Timeout(time.Millisecond))), "timed out")
+	contains(t, <-reported, "ignores its context")
 	run := must(kind.Submit(ctx, client, 0))
 	_, _ = <-begun, <-begun
 	contains(t, stop(), run.ID+" ignores its context")
@@ -413,14 +417,18 @@ func TestShardsAndSlots(t *testing.T) {
 	equal(t, count.Load(), "40")
 }
 
+type tenantKey struct{}
+
 func TestMiddlewareAndOnError(t *testing.T) {
 	t.Parallel()
 	seen, reported := make(chan string, 10), make(chan error, 10)
 	kind := lts.Define[string](t.Name(), "job")
-	worker := lts.NewWorker(client, t.Name(), lts.WorkerOptions{OnError: func(_ context.Context, _ *lts.Attempt, err error) { reported <- err }})
+	worker := lts.NewWorker(client, t.Name(), lts.WorkerOptions{OnError: func(ctx context.Context, _ *lts.Attempt, err error) {
+		reported <- fmt.Errorf("%v: %w", ctx.Value(tenantKey{}), err)
+	}})
 	worker.Use(func(next lts.Handler) lts.Handler {
 		return func(ctx context.Context, attempt *lts.Attempt) error {
-			err := next(ctx, attempt)
+			err := next(context.WithValue(ctx, tenantKey{}, "acme"), attempt)
 			seen <- fmt.Sprintf("%t %.12v", errors.Is(err, lts.ErrSleep), err)
 			return err
 		}
@@ -434,7 +442,7 @@ func TestMiddlewareAndOnError(t *testing.T) {
 	go worker.Run(t.Context())
 	contains(t, resultOf(kind.Submit(ctx, client, "")), "FAILED: panic: crash")
 	equal(t, []string{<-seen, <-seen}, "[true 429: asked t false panic: crash]")
-	contains(t, <-reported, "panic: crash")
+	contains(t, <-reported, "acme: panic: crash")
 	equal(t, len(reported), "0")
 }
 

@@ -4,7 +4,7 @@ import base64
 import warnings
 from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
 from datetime import datetime
-from typing import NamedTuple, Protocol, TypedDict, Unpack
+from typing import Literal, NamedTuple, Protocol, TypedDict, Unpack
 
 from .._client import Client
 from .._errors import LtsError
@@ -22,6 +22,8 @@ class RunFilter(TypedDict, total=False):
     """A run must match each member that is given."""
 
     states: Sequence[RunState]
+    #: Only failures that nobody has retried or dismissed. A repaired run keeps the state FAILED.
+    open_failures: Literal[True]
     limit_key: str
     task_id: str
     #: Ended runs are compared by their end, and live ones by their due time. `before` is exclusive.
@@ -82,6 +84,8 @@ def _filter_fields(given: RunFilter, since: str, before: str) -> Json:
             fields[since if name == "since" else before] = milliseconds_at(value, name)
         elif name == "states" and isinstance(value, Sequence) and not isinstance(value, str):
             fields[name] = list(value)
+        elif name == "open_failures":
+            fields["failure_state"] = "FAILURE_STATE_OPEN"
         elif name in ("limit_key", "task_id") and isinstance(value, str):
             fields[name] = value
         else:
@@ -90,7 +94,7 @@ def _filter_fields(given: RunFilter, since: str, before: str) -> Json:
 
 
 class Operations[Result]:
-    """The calls on many runs: those of a Job's type, or all of an App's group."""
+    """The calls on many runs: those of a Job's type with its steps and parts, or all of an App's group."""
 
     def _selection(self) -> Selection:
         raise NotImplementedError
@@ -132,7 +136,10 @@ class Operations[Result]:
         request = {**fields, **_filter_fields(matching, "due_from", "due_before")}
         if request.keys() == {"node_group"}:
             raise ValueError('give a filter; states=["WAITING", "READY", "EXECUTING"] cancels the whole group')
-        cancelled = pages(client, "JobService/CancelJobs", {**request, "skip_handlers": skip_handlers})
+        if "failure_state" in request:
+            raise ValueError("an open failure has ended, and cannot be cancelled; leave open_failures out")
+        request |= {"skip_handlers": skip_handlers, "with_parts": "type" in fields}
+        cancelled = pages(client, "JobService/CancelJobs", request)
         return sum(len(page.get("instances", ())) for page in cancelled)
 
     async def acancel_all(self, *, skip_handlers: bool = False, **matching: Unpack[RunFilter]) -> int:
@@ -140,5 +147,5 @@ class Operations[Result]:
 
     def _list_pages(self, matching: RunFilter) -> Iterator[Json]:
         client, fields, _ = self._selection()
-        request = {**fields, **_filter_fields(matching, "time_from", "time_before")}
+        request = {**fields, **_filter_fields(matching, "time_from", "time_before"), "with_parts": "type" in fields}
         return pages(client, "AdminService/ListInstances", {**request, "with_jobs": True, "page_size": _PAGE_SIZE})

@@ -32,7 +32,7 @@ public record Operations(Client client, String group) {
   Object obey(JobContext job, TestProgram.Action action) {
     var text = action.text();
     return switch (action.name()) {
-      case "failed" -> client.runs(BILL).states(JobState.FAILED).key(text).list()
+      case "failed" -> client.runs(BILL).openFailures().key(text).list()
           .map(run -> run.payload().order).sorted().map(String::valueOf).collect(Collectors.joining(","));
       case "retry-all" -> client.runs(BILL).key(text).retry().size();
       case "retry" -> client.run(text).as(BILL).retry().result(TestProgram.PATIENT).total;

@@ -112,7 +112,7 @@ export async function operate(options: JobClientOptions, context: RunnerContext,
     options: () => makeOptions(client, `${node_group}-idle`),
     failed: async () => {
       const filter = { node_group, type: 'bill', limit_key: text, with_jobs: true, page_size: 1_000 };
-      const { instances } = await client.list({ ...filter, states: ['FAILED'] });
+      const { instances } = await client.list({ ...filter, failure_state: 'OPEN' });
       return instances
         .map((run) => bill.payload(run).order)
         .toSorted((a, b) => a - b)
@@ -123,7 +123,8 @@ export async function operate(options: JobClientOptions, context: RunnerContext,
       const [retried] = (await client.retry({ instance_id: text })).jobs;
       return bill.result(await client.wait({ instance_id: retried?.new_instance_id ?? '' })).total;
     },
-    'cancel-all': async () => (await client.cancel({ node_group, type: 'bill', limit_key: text })).instance_count,
+    'cancel-all': async () =>
+      (await client.cancel({ node_group, type: 'bill', limit_key: text, with_parts: true })).instance_count,
     logs: async () => (await client.logs({ instance_id: text })).map((line) => line.text).join(),
     rest: () => context.restKey('1h').then(() => 'rests'),
     send: async () =>

@@ -7,10 +7,10 @@
  * their sum plus the order.
  *
  * Further actions of `obey`:
- *   failed      lists the FAILED runs of `bill` with the key `text`, and returns their orders, sorted and joined by commas
+ *   failed      lists the open failures of `bill` with the key `text`, and returns their orders, sorted and joined by commas
  *   retry-all   retries those runs, and returns the number of new runs
  *   retry       retries the run of `bill` whose id is `text`, waits for the new run, and returns its total
- *   cancel-all  cancels the live jobs of `bill` with the key `text`, and returns their number
+ *   cancel-all  cancels the live jobs, steps and parts of `bill` with the key `text`, and returns their number
  *   logs        returns the texts of the log of the run whose id is `text`, joined by commas
  *   rest        rests its own key for an hour, and returns "rests"
  *   send        sends `count` as the message `item` to the task `text` of `inbox`, which it starts with the order 100 unless it
@@ -54,6 +54,7 @@ async function listAndRetry(stage: Stage): Promise<void> {
   expect(await stage.run('retries-all', { do: 'retry-all', text: 'acme' })).toBe('SUCCEEDED: 60');
   await stage.until(() => orders.every((order) => stage.count('done', `bill-${order}`) === 1));
   expect(stage.count('start', 'bill-99')).toBe(1);
+  expect(await stage.run('lists-none', { do: 'failed', text: 'acme' })).toBe('SUCCEEDED: ');
 
   const { instance_id: id } = await stage.get('bill-99');
   expect(await stage.run('reads-log', { do: 'logs', text: id })).toContain('charging 99');
@@ -65,7 +66,12 @@ async function cancelAndRest(stage: Stage): Promise<void> {
   await bill(stage, [201, 202], { ...later, limit_key: 'leaves' });
   await bill(stage, [203], { ...later, limit_key: 'stays' });
   await stage.submit('other-type', { do: 'return' }, { ...later, limit_key: 'leaves' });
-  expect(await stage.run('cancels', { do: 'cancel-all', text: 'leaves' })).toBe('SUCCEEDED: 2');
+  await stage.client.limits.setKey({ node_group: stage.group, limit_key: 'leaves', paused: true });
+  const steps = [{ name: 'bill-204', job: { type: 'bill', payload: '{"order":204}', limit_key: 'leaves' } }];
+  await stage.client.submit({ ...stage.nameOf('bills-in-a-step'), workflow: { steps } });
+  const withParts = { node_group: stage.group, type: 'bill', limit_key: 'leaves', with_parts: true };
+  await stage.until(async () => (await stage.client.list(withParts)).instances.length === 3);
+  expect(await stage.run('cancels', { do: 'cancel-all', text: 'leaves' })).toBe('SUCCEEDED: 3');
   const states = await Promise.all(['bill-201', 'bill-202', 'bill-203', 'other-type'].map((task) => stage.get(task)));
   expect(states.map(({ state }) => state.replace('INSTANCE_STATE_', '')).join()).toBe(
     'CANCELLED,CANCELLED,WAITING,WAITING',

@@ -116,7 +116,7 @@ func operate(ctx context.Context, job *lts.Job[action]) any {
 		return "made"
 	case "failed":
 		var orders []int
-		for run, err := range bill.List(ctx, client, lts.Filter{States: []lts.State{lts.Failed}, LimitKey: text}) {
+		for run, err := range bill.List(ctx, client, lts.Filter{OpenFailures: true, LimitKey: text}) {
 			orders = append(orders, must(run, err).Payload.Order)
 		}
 		slices.Sort(orders)

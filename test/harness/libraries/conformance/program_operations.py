@@ -98,7 +98,7 @@ class Operator:
 
     def failed(self, key: str, count: int) -> str:
         bill = self.bill
-        listed = self.items(bill.list(states=["FAILED"], limit_key=key), bill.alist(states=["FAILED"], limit_key=key))
+        listed = self.items(bill.list(open_failures=True, limit_key=key), bill.alist(open_failures=True, limit_key=key))
         orders = [order for each in listed if isinstance(order := each.arguments["order"], int)]
         return ",".join(map(str, sorted(orders)))
 

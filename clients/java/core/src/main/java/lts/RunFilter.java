@@ -28,6 +28,11 @@ public final class RunFilter<P, R extends @Nullable Object> {
     return with(filter.toBuilder().clearStates().addAllStates(states));
   }
 
+  /** Selects the failures that nobody has retried or dismissed. A repaired run keeps the state FAILED. */
+  public RunFilter<P, R> openFailures() {
+    return with(filter.toBuilder().setFailureState(FailureState.FAILURE_STATE_OPEN));
+  }
+
   public RunFilter<P, R> taskId(String taskId) {
     return with(filter.toBuilder().setTaskId(nonEmpty("taskId", taskId)));
   }
@@ -53,9 +58,9 @@ public final class RunFilter<P, R extends @Nullable Object> {
     return with(filter.toBuilder().setTimeBefore(Math.max(1, time.toEpochMilli())));
   }
 
-  /** Returns the runs, newest first. Each page is read when the stream needs it. */
+  /** Returns the runs, steps and parts, newest first. Each page is read when the stream needs it. */
   public Stream<ListedRun<P, R>> list() {
-    var request = filter.toBuilder().setWithJobs(true).setPageSize(PAGE_SIZE);
+    var request = filter.toBuilder().setWithJobs(true).setWithParts(true).setPageSize(PAGE_SIZE);
     return Pages.of("", token -> client.call(AdminServiceGrpc.getListInstancesMethod(), request.setPageToken(token).build()),
         ListInstancesResponse::getNextPageToken)
         .flatMap(page -> page.getInstancesList().stream())
@@ -70,7 +75,7 @@ public final class RunFilter<P, R extends @Nullable Object> {
     var states = filter.getStatesCount() > 0 ? filter : states(JobState.FAILED, JobState.LOST).filter;
     var request = RetryJobsRequest.newBuilder().setNodeGroup(filter.getNodeGroup()).setType(filter.getType()).setPageSize(PAGE_SIZE);
     request.setTaskId(filter.getTaskId()).setLimitKey(filter.getLimitKey()).setText(filter.getText()).addAllStates(states.getStatesList());
-    request.setEndedFrom(filter.getTimeFrom()).setEndedBefore(filter.getTimeBefore());
+    request.setEndedFrom(filter.getTimeFrom()).setEndedBefore(filter.getTimeBefore()).setFailureState(filter.getFailureState());
     var runs = new ArrayList<Run<R>>();
     Pages.of("", token -> client.call(JobServiceGrpc.getRetryJobsMethod(), request.setPageToken(token).build()),
         RetryJobsResponse::getNextPageToken).forEachOrdered(page -> {
@@ -83,11 +88,12 @@ public final class RunFilter<P, R extends @Nullable Object> {
     return runs;
   }
 
-  /** Cancels the live runs as {@link Run#cancel} does, and returns their number. */
+  /** Cancels the live runs, steps and parts as {@link Run#cancel} does, and returns their number. */
   public int cancel() {
+    if (filter.getFailureStateValue() != 0) throw new IllegalStateException("an open failure has ended; leave openFailures out");
     var request = CancelJobsRequest.newBuilder().setNodeGroup(filter.getNodeGroup()).setType(filter.getType()).setPageSize(PAGE_SIZE);
     request.setTaskId(filter.getTaskId()).setLimitKey(filter.getLimitKey()).setText(filter.getText()).addAllStates(filter.getStatesList());
-    request.setDueFrom(filter.getTimeFrom()).setDueBefore(filter.getTimeBefore());
+    request.setDueFrom(filter.getTimeFrom()).setDueBefore(filter.getTimeBefore()).setWithParts(true);
     return Pages.of("", token -> client.call(JobServiceGrpc.getCancelJobsMethod(), request.setPageToken(token).build()),
         CancelJobsResponse::getNextPageToken).mapToInt(CancelJobsResponse::getInstancesCount).sum();
   }
