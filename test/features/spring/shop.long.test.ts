@@ -93,6 +93,7 @@ async function stage(jar: string): Promise<Stage> {
     `lts.gateway=${server.addresses.grpc}`,
     'lts.timeout=3m',
     `spring.datasource.url=jdbc:postgresql://${host}${pathname}?user=${username}`,
+    'management.tracing.baggage.remote-fields=tenant',
     'spring.jpa.hibernate.ddl-auto=update',
     'spring.jackson.property-naming-strategy=SNAKE_CASE',
   ];
