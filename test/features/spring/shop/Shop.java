@@ -71,7 +71,7 @@ public class Shop {
 
   @Bean Hook reportAttempts(Tracer tracer) {
     return (job, next) -> {
-      System.out.println("attempt " + job.text() + " in " + MDC.get("traceId") + " for " + tracer.getAllBaggage());
+      System.out.println("attempt " + job.text() + " in " + MDC.get("traceId") + " for " + new java.util.TreeMap<>(tracer.getAllBaggage()));
       return next.run(job);
     };
   }
