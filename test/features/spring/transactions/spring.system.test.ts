@@ -139,7 +139,8 @@ it('a runner that returns after its interrupt has not succeeded, unless it says 
   await sql.query('select pg_advisory_unlock(1)');
   await old.exited;
   startApplication();
-  for (const task of [...styles, ...finishing, 'deployed', 'halfway']) expect.soft(await outcomeOf(task), task).toBe(allRows);
+  for (const task of [...styles, ...finishing, 'deployed', 'halfway'])
+    expect.soft(await outcomeOf(task), task).toBe(allRows);
   expect.soft(await outcomeOf('ignores')).toBe('LOST [1,2,3,4,5]');
 });
 
