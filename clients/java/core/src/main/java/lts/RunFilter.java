@@ -58,9 +58,9 @@ public final class RunFilter<P, R extends @Nullable Object> {
     return with(filter.toBuilder().setTimeBefore(Math.max(1, time.toEpochMilli())));
   }
 
-  /** Returns the runs, steps and parts, newest first. Each page is read when the stream needs it. */
+  /** Returns the runs, newest first. Each page is read when the stream needs it. */
   public Stream<ListedRun<P, R>> list() {
-    var request = filter.toBuilder().setWithJobs(true).setWithParts(true).setPageSize(PAGE_SIZE);
+    var request = filter.toBuilder().setWithJobs(true).setWithParts(hasType()).setPageSize(PAGE_SIZE);
     return Pages.of("", token -> client.call(AdminServiceGrpc.getListInstancesMethod(), request.setPageToken(token).build()),
         ListInstancesResponse::getNextPageToken)
         .flatMap(page -> page.getInstancesList().stream())
@@ -88,14 +88,19 @@ public final class RunFilter<P, R extends @Nullable Object> {
     return runs;
   }
 
-  /** Cancels the live runs, steps and parts as {@link Run#cancel} does, and returns their number. */
+  /** Cancels the live runs as {@link Run#cancel} does, and returns their number. */
   public int cancel() {
     if (filter.getFailureStateValue() != 0) throw new IllegalStateException("an open failure has ended; leave openFailures out");
     var request = CancelJobsRequest.newBuilder().setNodeGroup(filter.getNodeGroup()).setType(filter.getType()).setPageSize(PAGE_SIZE);
     request.setTaskId(filter.getTaskId()).setLimitKey(filter.getLimitKey()).setText(filter.getText()).addAllStates(filter.getStatesList());
-    request.setDueFrom(filter.getTimeFrom()).setDueBefore(filter.getTimeBefore()).setWithParts(true);
+    request.setDueFrom(filter.getTimeFrom()).setDueBefore(filter.getTimeBefore()).setWithParts(hasType());
     return Pages.of("", token -> client.call(JobServiceGrpc.getCancelJobsMethod(), request.setPageToken(token).build()),
         CancelJobsResponse::getNextPageToken).mapToInt(CancelJobsResponse::getInstancesCount).sum();
+  }
+
+  /** The jobs of a type include its steps and parts. Those of a whole group belong to runs that are selected anyway. */
+  private boolean hasType() {
+    return !filter.getType().isEmpty();
   }
 
   private RunFilter<P, R> with(ListInstancesRequest.Builder changed) {
