@@ -75,10 +75,15 @@ const noJob = decodeJob(Buffer.alloc(0));
 type DocumentDeps = Pick<ScheduleDeps, 'catalog' | 'clock'>;
 type Named = Pick<DeleteScheduleRequest__Output, 'node_group' | 'task_id'>;
 
+function refuseApplyAll(): never {
+  throw new LtsError('UNSUPPORTED', 'this is a JobTracker; only gateways (JobClient) serve ApplyAll: name one of them');
+}
+
 /** Serves ScheduleService. The owner of a group changes its schedules; any owner lists them from the store. */
 export function scheduleService(handlers: Handlers, deps: ScheduleDeps): Record<string, UntypedHandleCall> {
   const { schedules, calendars, store, ownership, clock } = deps;
-  return unaryHandlers<'ScheduleService', 'ApplyAll'>(handlers, {
+  return unaryHandlers<'ScheduleService'>(handlers, {
+    ApplyAll: refuseApplyAll,
     ...periodHandlers(deps),
     GetSchedule: (request) => showSchedule(deps, request),
     ListSchedules: async (request) => {
