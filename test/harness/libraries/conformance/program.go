@@ -397,7 +397,8 @@ func main() {
 		return func(ctx context.Context, attempt *lts.Attempt) error {
 			note("start", attempt)
 			err := next(ctx, attempt)
-			if err == nil {
+			// The inbox notes its own end, because middleware also gets nil at each of its waits.
+			if err == nil && attempt.Type != "inbox" {
 				note("done", attempt)
 			}
 			return err

@@ -47,6 +47,7 @@ func handleOperatedTypes(worker *lts.Worker) {
 			}
 			sum += must(item.Decode[int]())
 		}
+		note("done", job.Attempt)
 		return sum, nil
 	})
 }
