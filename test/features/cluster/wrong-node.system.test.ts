@@ -39,7 +39,7 @@ describe('a call to a node of the wrong kind', () => {
       const refused = told.flatMap(({ rpc, told: each }) =>
         each.code === status.UNIMPLEMENTED ? [{ rpc, ...each }] : [],
       );
-      const lacking = kind === 'tracker' ? ['FailStoreService'] : ['ClusterService'];
+      const lacking = kind === 'tracker' ? ['FailStoreService', 'ScheduleService/ApplyAll'] : ['ClusterService'];
       const isLacking = (rpc: string): boolean => lacking.some((name) => rpc.startsWith(name));
       expect(refused.map(({ rpc }) => rpc)).toEqual([...rpcs.keys()].filter(isLacking));
       for (const each of refused)
