@@ -23,4 +23,4 @@ it('the archive runs a job outside the checkout, without Node.js on the PATH', a
   expect(readdirSync(join(home, name, 'lib/package/node_modules/better-sqlite3/prebuilds'))).toEqual([
     `${process.platform}-${process.arch}.node`,
   ]);
-}, 900_000);
+});
