@@ -11,16 +11,10 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 const [protos, module] = [join(root, 'proto/lts/v1'), join(root, 'clients/go')];
 const read = (folder, name) => readFileSync(join(folder, name), 'utf8');
 const goPackage = `${/^module (\S+)/m.exec(read(module, 'go.mod'))[1]}/internal/ltspb`;
-const contract = readdirSync(protos)
-  .map((name) => read(protos, name))
-  .join('');
 const types = readdirSync(module)
   .filter((name) => name.endsWith('.go'))
   .flatMap((name) => [...read(module, name).matchAll(/"\/lts\.v1\.\w+\/(\w+)"/g)])
-  .flatMap(([, method]) =>
-    new RegExp(`rpc ${method}\\((?:stream )?(\\w+)\\) returns \\((?:stream )?(\\w+)`).exec(contract).slice(1),
-  )
-  .map((type) => `ltspb.${type}`);
+  .flatMap(([, method]) => [`ltspb.${method}Request`, `ltspb.${method}Response`]);
 
 const copy = mkdtempSync(join(tmpdir(), 'lts-go-stubs-'));
 try {
