@@ -1,24 +1,16 @@
 import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import protobuf from 'protobufjs';
 import { packageRoot } from '../../shared/package-root.ts';
 import { commonFirst, isPublic } from './field-order.ts';
 import { generatedPage, inline, slug, table } from './markdown.ts';
-import { typesOf } from '../../shared/grpc/contract.ts';
 import type { MethodName } from '../../shared/grpc/methods.ts';
 
-const introduction = `The gRPC services, messages and enums of the package \`lts.v1\`, from [the proto files](../../proto/lts/v1). Its wire format and JSON stay
-compatible within \`v1\`. It calls a run an \`Instance\`. See also [errors](errors.md), [JSON over HTTP](../guides/other-languages.md#json-over-http) and
-[the worker protocol](worker-protocol.md), which also has [the internal calls and fields](worker-protocol.md#internal-calls-and-fields).
-
-Leave a field that is "Output only" out of requests. A \`wait\` or \`page_size\` above its maximum is lowered to it.
-[\`buf.gen.yaml\`](../../proto/buf.gen.yaml) generates packages for Go and Java.
-
-A server refuses a request with a field or a value that it does not know: see [mixed versions](../operations/upgrading.md#mixed-versions).
-The [changelog](../../CHANGELOG.md) says what each release has added.`;
+const introduction = `All services, messages and enums of the package \`lts.v1\`, from [the proto files](../../proto/lts/v1). [The manual](../reference/contract.md) has
+the everyday calls, and the rules that hold for all of them.`;
 
 const everydayCalls: [purpose: string, name: MethodName][] = [
-  ['Submit a [job](#job), or create a schedule', 'JobService/SubmitJob'],
+  ['Submit a [job](#fields-of-a-job), or create a schedule', 'JobService/SubmitJob'],
   ['Submit many', 'JobService/SubmitJobs'],
   ['Read a run', 'AdminService/GetInstance'],
   ['Wait for a run, or watch the results of a group', 'FeedbackService/WatchResults'],
@@ -95,9 +87,8 @@ function readContract(): { items: Item[]; internal: Item[] } {
 
 const sectionOf = (item: Item): string[] => [`### ${item.name}`, inline(item.comment), membersOf(item)];
 
-/** Returns the internal calls, fields and types, for the page of the protocol. */
-export function internalsText(): string {
-  const { items, internal } = readContract();
+/** Returns the chapter on the internal calls, fields and types. */
+function internalBlocks(items: readonly Item[], internal: readonly Item[]): string[] {
   const rows = [...items, ...internal]
     .flatMap(partsOf)
     .filter((part) => !isPublic(part))
@@ -106,28 +97,55 @@ export function internalsText(): string {
       part instanceof protobuf.Method ? (methodRow(part)[1] ?? '') : typeOf(part as protobuf.Field),
       inline(part.comment).replace(/^Internal[.:] /, ''),
     ]);
-  const here = new Set(internal.map(({ name }) => slug(name)));
-  return [table(['call or field', 'type', 'meaning'], rows), ...internal.flatMap(sectionOf)]
-    .filter((block) => block !== '')
-    .join('\n\n')
-    .replaceAll(/\]\(#(\w+)\)/g, (found, anchor: string) => (here.has(anchor) ? found : `](contract.md#${anchor})`));
+  return [
+    '## Internal calls and fields',
+    'Servers and worker libraries use these among themselves. Applications need none of them.',
+    table(['call or field', 'type', 'meaning'], rows),
+    ...internal.flatMap(sectionOf),
+  ];
 }
 
-/** Returns the path and the text of the reference of the contract. */
+export function everydayCallsTable(): string {
+  return table(
+    ['to', 'call'],
+    everydayCalls.map(([purpose, name]) => [purpose, `\`${name}\``]),
+  );
+}
+
+/** Returns the index of the public calls, with a link to the proto file of each service. */
+export function servicesTable(): string {
+  const services = readContract().items.filter((item) => item instanceof protobuf.Service);
+  return table(
+    ['service', 'calls'],
+    services.map(({ name, filename, methodsArray }) => [
+      `[${name}](../../proto/lts/v1/${basename(filename ?? '')})`,
+      methodsArray
+        .filter(isPublic)
+        .map((method) => `\`${method.name}\``)
+        .join(', '),
+    ]),
+  );
+}
+
+/** Returns the public fields of a job with their comments. */
+export function jobFieldsTable(): string {
+  const job = readContract().items.find(({ name }) => name === 'Job') as protobuf.Type;
+  return table(
+    ['field', 'meaning'],
+    commonFirst(job.fieldsArray.filter(isPublic), true).map(({ name, comment }) => [`\`${name}\``, inline(comment)]),
+  );
+}
+
+/** Returns the path and the text of the site's page with the whole contract. */
 export function contractPage(): [name: string, text: string] {
-  const { items } = readContract();
+  const { items, internal } = readContract();
   const services = items.filter((item) => item instanceof protobuf.Service);
   const chapter = (title: string, chosen: readonly protobuf.ReflectionObject[]): string[] => [
     `## ${title}`,
     ...chosen.flatMap(sectionOf),
   ];
-  const text = generatedPage('The gRPC contract', [
+  const text = generatedPage('The contract in full', [
     introduction,
-    '## Everyday calls',
-    table(
-      ['to', 'call', 'request'],
-      everydayCalls.map(([purpose, name]) => [purpose, `\`${name}\``, link(typesOf(name).request)]),
-    ),
     `All services: ${services.map(link).join(', ')}.`,
     ...chapter('Services', services),
     ...chapter(
@@ -138,6 +156,7 @@ export function contractPage(): [name: string, text: string] {
       'Enums',
       items.filter((item) => item instanceof protobuf.Enum),
     ),
+    ...internalBlocks(items, internal),
   ]);
-  return ['docs/reference/contract.md', text];
+  return ['docs/site/contract.md', text];
 }

@@ -2,7 +2,10 @@ import { execFileSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
 import { packageRoot } from '../../shared/package-root.ts';
 import { fieldsWhere } from '../../shared/job/job-fields.ts';
-import { contractPage, internalsText } from './contract-page.ts';
+import { contractPage } from './contract-page.ts';
+import { readPage } from './pages.ts';
+
+const [reference = '', internals = ''] = contractPage()[1].split('\n## Internal calls and fields\n');
 
 const buf = (args: string[]): string =>
   execFileSync(process.execPath, ['node_modules/@bufbuild/buf/bin/buf', ...args], {
@@ -21,17 +24,15 @@ describe('the contract', () => {
   });
 
   it('marks each field of a job that an application may not set', () => {
-    const job = /^### Job\n.*?^###/ms.exec(contractPage()[1])?.[0];
+    const job = /^### Job\n.*?^###/ms.exec(reference)?.[0];
     const isMarked = (name: string): boolean =>
-      new RegExp(`^\\| \`${name}\` .*\\| Output only`, 'm').test(job ?? '') ||
-      internalsText().includes(`\`Job.${name}\``);
+      new RegExp(`^\\| \`${name}\` .*\\| Output only`, 'm').test(job ?? '') || internals.includes(`\`Job.${name}\``);
     // Runners in other languages set the parent.
     expect(fieldsWhere(({ writer }) => writer !== 'anyone').filter((name) => !isMarked(name))).toEqual(['parent']);
   });
 
-  it('has a reference that leads with the everyday calls, and leaves internals to the page of the protocol', () => {
-    const [[, reference], internals] = [contractPage(), internalsText()];
-    expect(/^## .*/m.exec(reference)?.[0]).toBe('## Everyday calls');
+  it('has a reference that leads with the everyday calls, and keeps internals apart', () => {
+    expect(/^## .*/m.exec(readPage('docs/reference/contract.md'))?.[0]).toBe('## Everyday calls');
     for (const text of ['RecordAudit` |', '### ReportGatewayRequest', 'from_fail_store` |'])
       expect([text, reference.includes(text), internals.includes(text)]).toEqual([text, false, true]);
   });

@@ -11,8 +11,8 @@ import type { AnySettings, SettingFields } from '../../shared/config/settings.ts
 import { reasons } from '../../shared/errors/reasons.ts';
 import { events } from '../../shared/log/events.ts';
 import { type Family, familiesBySource } from '../../shared/metrics/families.ts';
-import { describedElsewhere, slug, table } from './markdown.ts';
-import { internalsText } from './contract-page.ts';
+import { describedElsewhere, generatedPage, slug, table } from './markdown.ts';
+import { everydayCallsTable, jobFieldsTable, servicesTable } from './contract-page.ts';
 
 const { clientCommands } = await loadClientCommands();
 
@@ -96,6 +96,16 @@ function commandSections(): string {
   ].join('\n\n');
 }
 
+/** Returns the path and the text of the site's page with the options of all commands. */
+export function optionsPage(): [name: string, text: string] {
+  const text = generatedPage('The commands in full', [
+    'The arguments and options that `--help` prints. The manual has [the list of commands](../reference/cli.md), and [the settings of the services](../reference/settings.md).',
+    '## Options by command',
+    commandSections(),
+  ]);
+  return ['docs/site/commands.md', text];
+}
+
 function commandsTable(): string {
   const ours = clientCommands.map(({ path, arguments: args, description }) => {
     const shown = args.map(({ name, required, variadic }) =>
@@ -139,7 +149,6 @@ export const tables: ReadonlyMap<string, () => string> = new Map([
     ([source, families]) => [`metrics of ${source}`, () => metricsTable(families)] as const,
   ),
   ['commands', commandsTable],
-  ['options of the commands', commandSections],
   [
     'exit codes',
     () =>
@@ -156,7 +165,9 @@ export const tables: ReadonlyMap<string, () => string> = new Map([
         Object.entries(reasons).map(([reason, { code, action }]) => [`\`${reason}\``, status[code], action]),
       ),
   ],
-  ['internals', internalsText],
+  ['everyday calls', everydayCallsTable],
+  ['services', servicesTable],
+  ['fields of a job', jobFieldsTable],
   [
     'log events',
     () =>

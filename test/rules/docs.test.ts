@@ -1,5 +1,5 @@
-import { existsSync, globSync, readdirSync, readFileSync } from 'node:fs';
-import { dirname, join, normalize, relative } from 'node:path';
+import { globSync, readdirSync, readFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { loadClientCommands } from '../../services/cli/commands/client-commands.ts';
 import { serviceCommands } from '../../services/cli/commands/service/commands.ts';
@@ -11,8 +11,8 @@ import { withSlashes } from '../kit/slashes.ts';
 import { allBlocks, pictures } from './blocks.ts';
 import { definitionsSchema, schemaFile } from './definitions-schema.ts';
 import { tables, tablesIn, withTables } from './doc-tables.ts';
-import { linksIn, prose, slug } from './markdown.ts';
-import { pageNames, readPage } from './pages.ts';
+import { linksIn, prose } from './markdown.ts';
+import { deadLinks, pageNames, readPage } from './pages.ts';
 
 const { clientCommands } = await loadClientCommands();
 
@@ -35,8 +35,6 @@ const entries = [
 const withSlash = entries.map((entry) => `/${entry}`);
 
 const all = (text: string, pattern: RegExp): string[] => [...text.matchAll(pattern)].map((match) => match[1] ?? '');
-
-const anchorsOf = (text: string): Set<string> => new Set(all(text, /^#+ (.+)$/gm).map(slug));
 
 const filesNamedIn = (text: string): string[] =>
   all(prose(text), /`([\w./-]+(?:\.(?:ts|mjs|py|proto|sql|md|json|binpb)|\/))`/g);
@@ -62,12 +60,7 @@ const readmes = globSync(['services/*/README.md', 'services/job-tracker/*/README
 
 describe.each([...pages, ...readmes])('%s', (name, text) => {
   it('links to files and headings that exist', () => {
-    const dead = linksIn(text).filter((link) => {
-      const [file = '', anchor] = link.split('#');
-      const path = file === '' ? name : normalize(join(dirname(name), file));
-      return !existsSync(join(packageRoot, path)) || (anchor !== undefined && !anchorsOf(read(path)).has(anchor));
-    });
-    expect(dead).toEqual([]);
+    expect(deadLinks(name, text)).toEqual([]);
   });
 
   it('names files and folders that exist, by the end of their paths', () => {
@@ -103,16 +96,6 @@ describe('the tables that follow from the code', () => {
 
 it('the schema for the files of lts apply is that of the contract; after a change: npm run docs', () => {
   expect(read(schemaFile)).toBe(definitionsSchema());
-});
-
-describe('the fields of a job in docs/reference/job-fields.md', () => {
-  it('are those of the contract, in its order', () => {
-    const message = /^message Job \{([\s\S]*?)^\}/m.exec(read('proto/lts/v1/job.proto'))?.[1] ?? '';
-    const fields = all(message, /^ {2}(?:repeated |optional )?[\w<>, .]+ (\w+) = \d+;/gm);
-    expect(fields.length).toBeGreaterThan(15);
-    const section = readPage('docs/reference/job-fields.md');
-    expect(all(section, /^\| `(\w+)` \|/gm)).toEqual(fields);
-  });
 });
 
 describe('the states in docs/guides/concepts.md', () => {

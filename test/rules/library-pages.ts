@@ -95,6 +95,19 @@ class LibraryPage {
     return blocks;
   }
 
+  /** Returns the index of the library: its classes and functions, and the names of its types. */
+  index(): string[] {
+    const values = this.exported.filter(({ flags }) => flags & SymbolFlags.Value);
+    const rows = values.map((symbol) => {
+      const [summary = ''] = inline(symbol.getDocumentationComment(this.checker)).split(/(?<=\.) (?=[A-Z`])/);
+      const members = new Set(this.membersOf(symbol).map(({ name }) => name));
+      members.delete('constructor');
+      return [code(symbol.name), summary, [...members].map(code).join(', ')];
+    });
+    const types = this.exported.filter((symbol) => !values.includes(symbol));
+    return [table(['export', 'meaning', 'members'], rows), `Types: ${types.map(({ name }) => code(name)).join(', ')}.`];
+  }
+
   private resolve(symbol: TypeSymbol): TypeSymbol {
     return symbol.flags & SymbolFlags.Alias ? this.checker.getAliasedSymbol(symbol) : symbol;
   }
@@ -197,10 +210,17 @@ class LibraryPage {
   }
 }
 
-/** Returns the path and the text of the reference of each library. Reads the .d.ts files of the build. */
-export function libraryPages(): [name: string, text: string][] {
+const indexIntroduction = `The exports of the five entries of the package. The declaration files describe each member and option, so your editor shows them.
+The site of this manual, which \`npm run docs:site\` builds in a clone, has them in full too.`;
+
+/** The path and the text of a page. */
+type Page = [name: string, text: string];
+
+/** Returns the manual's index of the libraries, and the site's page for each. Reads the .d.ts files of the build. */
+export function libraryPages(): { index: Page; full: Page[] } {
+  const index: string[] = [];
   const described: Described = { symbols: new Map(), members: new Map() };
-  return readLibraries(packageRoot, (library, exports, checker): [string, string] => {
+  const full = readLibraries(packageRoot, (library, exports, checker): Page => {
     const name = basename(library);
     const page = new LibraryPage(`${name}.md`, checker, exports, described);
     const text = generatedPage(`The ${name} library`, [
@@ -208,6 +228,11 @@ export function libraryPages(): [name: string, text: string][] {
       ...page.blocks(),
     ]);
     for (const symbol of page.symbols) if (!described.symbols.has(symbol)) described.symbols.set(symbol, `${name}.md`);
-    return [`docs/reference/${name}.md`, text];
+    index.push(`## ${name}`, `Import from \`${library}\`. ${introductions[name] ?? ''}`, ...page.index());
+    return [`docs/site/${name}.md`, text];
   });
+  return {
+    index: ['docs/reference/node.md', generatedPage('The Node.js library', [indexIntroduction, ...index])],
+    full,
+  };
 }

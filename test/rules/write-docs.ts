@@ -2,7 +2,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageRoot } from '../../shared/package-root.ts';
-import { contractPage } from './contract-page.ts';
 import { definitionsSchema, schemaFile } from './definitions-schema.ts';
 import { withTables } from './doc-tables.ts';
 import { libraryPages } from './library-pages.ts';
@@ -16,4 +15,5 @@ for (const name of pageNames) {
 }
 
 writeFileSync(join(packageRoot, schemaFile), definitionsSchema());
-for (const [name, text] of [contractPage(), ...libraryPages()]) writeFileSync(join(packageRoot, name), text);
+const [indexName, indexText] = libraryPages().index;
+writeFileSync(join(packageRoot, indexName), indexText);

@@ -1,5 +1,5 @@
 // The site shows the repository's Markdown at the same paths, so that relative links work in both.
-import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, globSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitepress';
@@ -23,6 +23,20 @@ function sidebar() {
       link: join('/docs', path),
     })),
   }));
+}
+
+/**
+ * Lists the pages that `npm run docs:site` has generated into this package.
+ * @returns {import('vitepress').DefaultTheme.SidebarItem}
+ */
+function fullReference() {
+  const items = globSync('*.md', { cwd: site })
+    .toSorted()
+    .map((name) => ({
+      text: /^# (.+)/.exec(readFileSync(join(site, name), 'utf8'))?.[1],
+      link: `/docs/site/${name.replace(/\.md$/, '')}`,
+    }));
+  return { text: 'Reference in full', collapsed: true, items };
 }
 
 /**
@@ -81,7 +95,7 @@ export default defineConfig({
   title: 'LTS over gRPC',
   description: 'A distributed job scheduler',
   srcDir: root,
-  srcExclude: ['{clients,deploy,dist,proto,services,shared,test}/**', 'docs/site/**'],
+  srcExclude: ['{clients,deploy,dist,proto,services,shared,test}/**', 'docs/site/{node_modules,.vitepress}/**'],
   rewrites: { 'README.md': 'index.md' },
   markdown: {
     anchor: { slugify: slug },
@@ -94,7 +108,8 @@ export default defineConfig({
       { text: 'Manual', link: '/docs/README' },
       { text: 'Production', link: '/docs/operations/production' },
     ],
-    sidebar: sidebar(),
+    sidebar: [...sidebar(), fullReference()],
+    outline: [2, 3],
     search: { provider: 'local' },
   },
   vite: { plugins: [siteVue], build: { chunkSizeWarningLimit: 2_000 } },
