@@ -147,6 +147,7 @@ it('has options, runs, limits, schedules, steps, parts and dataflow without prot
     'other-type true [n3@65]',
     'threads [true null, true null, true null]',
     'errors CANCELLED [SUCCEEDED, FAILED, FAILED] [DoNotRetry<null, StepFailedException<java.io.IOException: bank]',
+    'beside-computing true',
   ]);
 });
 

@@ -33,7 +33,7 @@ public class ApiCases {
       lts = server;
       client = server.client();
       for (var play : List.<Callable<?>>of(ApiCases::options, ApiCases::runs, ApiCases::limits, ApiCases::schedules, ApiCases::overlaps,
-          ApiCases::pieces, ApiCases::furtherLimits, ApiCases::waits, ApiCases::attempts)) {
+          ApiCases::pieces, ApiCases::furtherLimits, ApiCases::waits, ApiCases::attempts, ApiCases::busyCores)) {
         lts.reset(START, null);
         try (var worker = worker().start()) {
           play.call();
@@ -249,6 +249,30 @@ public class ApiCases {
       client.run(submit(SQUARE.job(3)).id()).as(FLOW).result(PATIENT);
     } catch (IllegalArgumentException error) {
       print("other-type", error.getMessage().endsWith("has the type square, not flow"), takeEffects());
+    }
+    return null;
+  }
+
+  /** Runners compute on all cores until a further job has run. */
+  static Object busyCores() throws InterruptedException {
+    int cores = Runtime.getRuntime().availableProcessors();
+    var compute = JobType.of("busy", "compute", Void.class);
+    var quick = JobType.of("busy", "quick", Void.class);
+    var computing = new CountDownLatch(cores);
+    var hasRun = new CountDownLatch(1);
+    var worker = new Worker(client, "busy").slots(cores + 1)
+        .voidRunner(compute, (none, job) -> {
+          computing.countDown();
+          while (hasRun.getCount() > 0) Thread.onSpinWait();
+        })
+        .voidRunner(quick, (none, job) -> hasRun.countDown())
+        .start();
+    try (worker) {
+      client.submitMany(Collections.nCopies(cores, compute.job(null)));
+      computing.await();
+      client.submit(quick.job(null));
+      print("beside-computing", hasRun.await(1, TimeUnit.MINUTES));
+      hasRun.countDown();
     }
     return null;
   }

@@ -40,6 +40,9 @@ final class HeldAttempt {
   volatile long renewedAt;
   /** Whether the attempt has its thread. */
   volatile boolean isStarted;
+  /** What that thread runs, and the time by which it should have begun. */
+  volatile Runnable work;
+  volatile long carrierDueAt = Long.MAX_VALUE;
   /** Whether the tracker has answered the end. */
   volatile boolean isReleased;
   volatile long endedAt;
@@ -97,12 +100,22 @@ final class HeldAttempt {
     return JobType.nameOf(task.getJob().getType());
   }
 
+  /** Gives the attempt to the calling thread, which must then call {@link #run}. Returns false if it has ended, or has a thread. */
+  synchronized boolean claim() {
+    if (end != null || beganAt >= 0) return false;
+    thread = Thread.currentThread();
+    beganAt = Time.now();
+    return true;
+  }
+
+  /** Returns true once, if no thread has claimed the attempt by {@link #carrierDueAt}. */
+  synchronized boolean lacksCarrier() {
+    if (end != null || beganAt >= 0 || Time.now() < carrierDueAt) return false;
+    carrierDueAt = Long.MAX_VALUE;
+    return true;
+  }
+
   void run(Runner runner, JobContext job) {
-    synchronized (this) {
-      if (end != null) return;
-      thread = Thread.currentThread();
-      beganAt = Time.now();
-    }
     var outcome = Outcomes.of(ATTEMPT_OUTCOME_EXCEPTION, "the error of the runner cannot be described");
     try {
       outcome = Outcomes.perform(runner, job);

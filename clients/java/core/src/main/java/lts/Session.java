@@ -41,6 +41,8 @@ final class Session {
   /** Time after a start in which results wait for those of the other new attempts, so that short jobs share a call. */
   private static final long GATHER_MS = 3;
   private static final long TICK_MS = 100;
+  /** Wait for a virtual thread, after which an attempt gets a platform thread. The JVM takes no computing thread off its carrier. */
+  private static final long CARRIER_WAIT_MS = 500;
   /** Time that a goodbye may take, and so delay the stop. */
   private static final long GOODBYE_MS = 500;
   /** Runs that may wait for parts, each on its thread, before the worker takes no more of their types. */
@@ -59,6 +61,8 @@ final class Session {
   private final RunLogs logs;
   /** A runner's thread may start the next one, which must inherit nothing from it. */
   private final ThreadFactory runnerThreads = Thread.ofVirtual().name("lts-runner").inheritInheritableThreadLocals(false).factory();
+  private final ThreadFactory spareThreads =
+      Thread.ofPlatform().name("lts-runner").daemon().inheritInheritableThreadLocals(false).factory();
   private final ClassLoader classLoader = Thread.currentThread().getContextClassLoader();
   private final List<Thread> loops = new ArrayList<>();
   private final Set<HeldAttempt> held = new LinkedHashSet<>();
@@ -299,16 +303,23 @@ final class Session {
     job.feed.server = values -> client.call(JobServiceGrpc.getEmitMethod(), values);
     job.newJournal = () -> new Journal(client, attempt, settings.poll().getNodeId());
     job.keyRests = rest -> client.call(JobServiceGrpc.getRestKeyMethod(), rest);
-    var thread = runnerThreads.newThread(() -> {
+    attempt.work = () -> {
+      if (!attempt.claim()) return;
       try {
         attempt.run(settings.runners().get(attempt.type()), job);
       } finally {
         onReturn(attempt);
       }
-    });
+    };
+    attempt.carrierDueAt = Time.now() + CARRIER_WAIT_MS;
+    startThread(runnerThreads, attempt);
+    attempt.isStarted = true;
+  }
+
+  private void startThread(ThreadFactory threads, HeldAttempt attempt) {
+    var thread = threads.newThread(attempt.work);
     thread.setContextClassLoader(classLoader);
     thread.start();
-    attempt.isStarted = true;
   }
 
   private synchronized void onReturn(HeldAttempt attempt) {
@@ -362,6 +373,7 @@ final class Session {
     Thread.sleep(TICK_MS);
     long pastGrace = isStopping() ? Time.now() - stoppedAt - settings.graceMs() : -1;
     for (var attempt : attempts()) {
+      if (attempt.lacksCarrier()) startThread(spareThreads, attempt);
       // The last tenth of the lease is the runner's time to stop.
       if (attempt.isStarted && Time.now() - attempt.renewedAt > leaseMs - leaseMs / 10) attempt.stop(Stop.LEASE_LOST);
       // A stopping worker takes no parts, so a run that waits for them moves at once, unless it may not run again.
