@@ -79,8 +79,11 @@ func (s *session) begin(task *ltspb.Task, leasedAt time.Time) {
 	h.attempt.parts = h.parts
 	s.running[h] = true
 	go func() {
-		end := failure(errors.New("the handler has called runtime.Goexit"), nil)
+		var end *ltspb.EndTaskRequest
 		defer s.post(func() {
+			if end == nil {
+				end = failure(errors.New("the handler has called runtime.Goexit"), nil)
+			}
 			s.finish(h, end)
 			release()
 		})

@@ -70,8 +70,10 @@ func endSendSpan(span trace.Span, id string, err error) {
 // startAttemptSpan returns a context with the span and the baggage of an attempt, and never those of the worker's start.
 func startAttemptSpan(ctx context.Context, task *ltspb.Task) (context.Context, trace.Span) {
 	job := task.Job
-	headers := propagation.MapCarrier{"traceparent": job.TraceParent, "tracestate": job.TraceState, "baggage": job.Baggage}
-	ctx = w3c.Extract(trace.ContextWithSpanContext(baggage.ContextWithoutBaggage(ctx), trace.SpanContext{}), headers)
+	ctx = trace.ContextWithSpanContext(baggage.ContextWithoutBaggage(ctx), trace.SpanContext{})
+	if job.TraceParent != "" || job.Baggage != "" {
+		ctx = w3c.Extract(ctx, propagation.MapCarrier{"traceparent": job.TraceParent, "tracestate": job.TraceState, "baggage": job.Baggage})
+	}
 	submit := trace.SpanContextFromContext(ctx)
 	if submit.TraceState().Get("lts") == "link" {
 		ctx, submit = trace.ContextWithSpanContext(ctx, trace.SpanContext{}), submit.WithTraceState(trace.TraceState{})
