@@ -1,4 +1,4 @@
-# Prometheus and Grafana for compose.yaml or compose.postgres.yaml (docs/operations/metrics.md):
+# Prometheus and Grafana for compose.yaml or compose.postgres.yaml (docs/operations/monitoring.md):
 #
 #   echo "GRAFANA_PASSWORD=$(openssl rand -hex 24)" >> deploy/.env
 #   docker compose -f deploy/compose.yaml -f deploy/compose.metrics.yaml up --build --wait

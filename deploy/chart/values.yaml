@@ -12,7 +12,7 @@ postgres:
   # Without the password.
   url: postgres://lts@postgres:5432/lts
 
-# postgres or zookeeper. See docs/operations/registry.md before you change it in a running cluster.
+# postgres or zookeeper. See docs/operations/cluster.md before you change it in a running cluster.
 registry: postgres
 
 zookeeper:

@@ -1,4 +1,4 @@
-# Name your image below, and your ZooKeeper and PostgreSQL in external.yaml. docs/operations/kubernetes.md has the steps.
+# Name your image below, and your ZooKeeper and PostgreSQL in external.yaml. docs/operations/deploy.md has the steps.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: lts

@@ -6,7 +6,7 @@ global:
 rule_files: [rules.yaml]
 
 scrape_configs:
-  # With compose.access.yaml, these services use TLS: see docs/operations/metrics.md.
+  # With compose.access.yaml, these services use TLS: see docs/operations/monitoring.md.
   - job_name: lts-servers
     static_configs:
       - targets: ["job-tracker-1:7490", "job-tracker-2:7490", "job-client:7490", "console:7490"]

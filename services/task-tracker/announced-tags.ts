@@ -14,6 +14,6 @@ export function announcedTags(own: readonly string[], secrets: Secrets): string[
       'CONFIG_INVALID',
       `secrets: a worker can have ${maxTags - capabilityTags.length} secrets and tags together, not ${own.length + secrets.size}`,
     );
-  // A worker whose own tags fill the limit behaves like one of an earlier release.
+  // A worker whose own tags fill the limit gets no job that needs one of the capabilities that are cut off.
   return tags.slice(0, maxTags);
 }

@@ -39,9 +39,9 @@ export interface TaskTrackerOptions {
   enforceCpu?: boolean;
   /** Number of the first lines, and of the newest lines, that the log of an attempt keeps. 100 to 100,000. Default 10,000. */
   logLines?: number;
-  /** Path of a YAML file that gives targets of calls their own authority, client certificate or proxy: see docs/reference/calls.md. */
+  /** Path of a YAML file that gives targets of calls their own authority, client certificate or proxy: see docs/guides/calls.md. */
   connections?: string;
-  /** Path of a YAML file with the secrets to which scripts and calls may refer: see docs/guides/secrets.md. */
+  /** Path of a YAML file with the secrets to which scripts and calls may refer: see docs/guides/calls.md. */
   secrets?: string;
   /** Maximum number of concurrent attempts, 1 to 10,000. Default 64. */
   workThreads?: number;

@@ -128,5 +128,5 @@ export const events = {
   'task.refused': 'The worker refused a task because its epoch is old.',
 } as const;
 
-/** Name of a log event. docs/reference/log-events.md lists all. */
+/** Name of a log event. docs/reference/errors.md lists all. */
 export type LogEvent = keyof typeof events;

@@ -35,9 +35,9 @@ export interface Member {
   version: string;
   /** Start time in milliseconds since 1970 UTC, by the member's own clock. For display only. */
   startedAt: number;
-  /** Version of a tracker's time zone rules. Earlier releases send none. */
+  /** Version of a tracker's time zone rules. */
   tzdata?: string | undefined;
-  /** Whether callers of its server need TLS and a token. Missing if they need none, and in earlier releases. */
+  /** Whether callers of its server need TLS and a token. Missing if they need none. */
   tls?: 'required' | 'optional' | undefined;
 }
 

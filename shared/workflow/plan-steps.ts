@@ -95,7 +95,7 @@ function inOrder(steps: readonly Step[]): readonly Step[] {
 
 /**
  * Decides which steps can begin, from nothing but how those before them have ended. The order in which steps end makes no
- * difference, except with the action STOP. The table of rules in docs/reference/workflows.md is a test of this.
+ * difference, except with the action STOP. The table of rules in docs/guides/workflows.md is a test of this.
  */
 export function planSteps(
   { steps = [], on_failure: onFailure }: Workflow,

@@ -44,7 +44,7 @@ function play({ steps, failing, rerun, onFailure = 'FAILURE_ACTION_GO_ON' }: Cas
 
 const ranIn = ({ began }: Played): string[] => [...began.keys()].toSorted();
 
-describe('the rules in docs/reference/workflows.md', () => {
+describe('the rules in docs/guides/workflows.md', () => {
   const rules = workflowRules();
 
   it('are all read', () => expect(rules.length).toBeGreaterThan(15));

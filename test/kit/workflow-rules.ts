@@ -4,7 +4,7 @@ import type { Edge } from '../../shared/grpc/generated/lts/v1/Edge.ts';
 import type { Step } from '../../shared/grpc/generated/lts/v1/Step.ts';
 import { packageRoot } from '../../shared/package-root.ts';
 
-/** A row of the table of joins, handlers and disabled steps in docs/reference/workflows.md. */
+/** A row of the table of joins, handlers and disabled steps in docs/guides/workflows.md. */
 export interface WorkflowRule {
   rule: string;
   /** The steps, without jobs. */
@@ -33,7 +33,7 @@ export function tableOf(page: string, heading: string): string[][] {
 
 /** Reads the rules. Throws on words that it does not know. */
 export function workflowRules(): WorkflowRule[] {
-  return tableOf('docs/reference/workflows.md', 'Joins, handlers and disabled steps').map(
+  return tableOf('docs/guides/workflows.md', 'Joins, handlers and disabled steps').map(
     ([rule = '', steps = '', running = '', state = '']) => {
       const texts = steps.split('; ');
       const failing = new Set(texts.filter((text) => text.endsWith(' fails')).map((text) => stepOf(text).name ?? ''));

@@ -1,3 +1,4 @@
+import { prose } from './markdown.ts';
 import { pageNames, readPage } from './pages.ts';
 
 /** One fenced block of a page. */
@@ -5,6 +6,8 @@ export interface Block {
   page: string;
   /** Line of its first fence, from 1. */
   line: number;
+  /** The heading of the second level above it, or ''. */
+  chapter: string;
   /** The first word behind the fence: sh, js, python, …; '' for what a command prints. */
   language: string;
   /** The second word behind the fence, which is the name under which readers save the block. */
@@ -33,11 +36,19 @@ export function blocksOf(page: string): Block[] {
     if (language === '' && follows) before.prints = body.trim().split('\n');
     else {
       const line = text.slice(0, match.index).split('\n').length + (notRun === undefined ? 0 : 1);
-      blocks.push({ page, line, language, file, text: body, notRun, prints: [] });
+      const chapter =
+        prose(text.slice(0, match.index))
+          .match(/(?<=^## ).+/gm)
+          ?.at(-1) ?? '';
+      blocks.push({ page, line, chapter, language, file, text: body, notRun, prints: [] });
     }
   }
   return blocks;
 }
+
+/** Whether a block is a step of the walk-through of a cluster. These have numbered headings, and need one shell for all. */
+export const isClusterStep = ({ page, chapter }: Block): boolean =>
+  page === 'docs/operations/cluster.md' && /^\d+\. /.test(chapter);
 
 /** All blocks of the documentation. */
 export const allBlocks: readonly Block[] = pageNames.flatMap(blocksOf);

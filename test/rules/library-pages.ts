@@ -99,10 +99,10 @@ class LibraryPage {
   index(): string[] {
     const values = this.exported.filter(({ flags }) => flags & SymbolFlags.Value);
     const rows = values.map((symbol) => {
-      const [summary = ''] = inline(symbol.getDocumentationComment(this.checker)).split(/(?<=\.) (?=[A-Z`])/);
+      const [summary = ''] = symbol.getDocumentationComment(this.checker).split(/(?<=\.)\s+(?=[A-Z`])|\n\n/);
       const members = new Set(this.membersOf(symbol).map(({ name }) => name));
       members.delete('constructor');
-      return [code(symbol.name), summary, [...members].map(code).join(', ')];
+      return [code(symbol.name), inline(summary), [...members].map(code).join(', ')];
     });
     const types = this.exported.filter((symbol) => !values.includes(symbol));
     return [table(['export', 'meaning', 'members'], rows), `Types: ${types.map(({ name }) => code(name)).join(', ')}.`];

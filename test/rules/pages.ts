@@ -19,10 +19,14 @@ export const pageNames: readonly string[] = [
 
 export const readPage = (name: string): string => readFileSync(join(packageRoot, name), 'utf8');
 
-/** Returns the releases of the changelog that a text names outside of its blocks of code. */
+/** Returns the releases of the changelog that a text names outside of its blocks of code and the name of the packed file. */
 export function releasesIn(text: string): string[] {
   const releases = new Set(readPage('CHANGELOG.md').match(/(?<=^## )[\d.]+/gm));
-  return (prose(text).match(/\d+(\.\d+)+/g) ?? []).filter((each) => releases.has(each));
+  return (
+    prose(text)
+      .replaceAll(/[\d.]+\.tgz/g, '')
+      .match(/\d+(\.\d+)+/g) ?? []
+  ).filter((each) => releases.has(each));
 }
 
 /** Returns the links of a page that lead to no file or no heading. `unwritten` has pages that are not on disk, by their paths. */

@@ -11,7 +11,7 @@ it('the recipes for frameworks are the code of the tested applications', () => {
 });
 
 it('the lines for ORMs are the code of the tested applications', () => {
-  const rows = [...readPage('docs/reference/outbox.md').matchAll(/^\| ([\w .]+) \| `(.+)` \| `(.+)` \|$/gm)];
+  const rows = [...readPage('docs/guides/outbox.md').matchAll(/^\| ([\w .]+) \| `(.+)` \| `(.+)` \|$/gm)];
   expect(rows).toHaveLength(8);
   for (const [, library = '', insert, query] of rows) {
     const name = library.toLowerCase().replace('.js', '').replace(' on ', '-');

@@ -20,7 +20,7 @@ interface JobType {
   type: protobuf.Type;
   /** The fields that are messages. */
   messageFields: string[];
-  /** The fields from 50 on that no tracker ignores. They and their members are all that 0.22.0 may lack. */
+  /** The fields from 50 on that no tracker ignores. An older tracker may lack them or their members. */
   growingFields: protobuf.Field[];
   /** A job with no field set. */
   blank: Job__Output;

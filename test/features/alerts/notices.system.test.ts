@@ -62,7 +62,7 @@ describe('a webhook', () => {
 describe('the templates of the manual', () => {
   const cause = '", "x": {{url}} {{secret.a}} $& \\ [a](b)';
   const bodiesOf = async (name: string): Promise<NoticeReceiverFixture['requests']> => {
-    const file = blocksOf('docs/operations/channels.md').find((each) => each.file === 'templates.yaml');
+    const file = blocksOf('docs/operations/alerts.md').find((each) => each.file === 'templates.yaml');
     const { channels } = parse(file?.text ?? '') as { channels: (Channel__Output & { name: string })[] };
     const [channel, receiver] = await channelOf(
       'webhook',

@@ -13,7 +13,7 @@ import { ServiceProcess } from '../../kit/service-process.ts';
 import { ZooKeeperServer } from '../../kit/zookeeper.ts';
 import { Admin } from '../../harness/cluster/admin.ts';
 
-// Follows "Change the registry" of docs/operations/registry.md, and the store's commands with --registry postgres.
+// Follows "Change the registry" of docs/operations/cluster.md, and the store's commands with --registry postgres.
 
 const onPostgres = ['--registry', 'postgres'];
 const storeAt = (url: string): string[] => ['--store', 'postgres', '--postgres-url', url];

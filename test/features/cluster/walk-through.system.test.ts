@@ -8,7 +8,7 @@ import { lastingPort } from '../../kit/ports.ts';
 import { pathWithPostgres, type Postgres, startPostgres } from '../../kit/postgres.ts';
 import { ServiceProcess } from '../../kit/service-process.ts';
 import { ZooKeeperServer } from '../../kit/zookeeper.ts';
-import { blocksOf } from '../../rules/blocks.ts';
+import { blocksOf, isClusterStep } from '../../rules/blocks.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lts-walk-through-'));
 let postgres: Postgres;
@@ -40,7 +40,7 @@ it('the walk-through of cluster.md leads from an empty PostgreSQL to a failover'
       .replaceAll(/(?<=127\.0\.0\.1:)\d+/g, (port) => `${ports[port]}`)
       .replace('sudo -u postgres psql', `psql ${postgres.url}`);
   symlinkSync(join(packageRoot, 'dist'), join(folder, 'dist'));
-  const blocks = blocksOf('docs/operations/cluster.md');
+  const blocks = blocksOf('docs/operations/cluster.md').filter(isClusterStep);
   expect(blocks.filter(({ language, notRun }) => language !== 'sh' || notRun !== undefined)).toEqual([]);
   expect(blocks.flatMap(({ prints }) => prints).length).toBeGreaterThan(5);
 

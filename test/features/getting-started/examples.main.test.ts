@@ -10,18 +10,16 @@ import { eventually } from '../../kit/eventually.ts';
 import { lts } from '../../kit/lts.ts';
 import { ServiceProcess } from '../../kit/service-process.ts';
 import { sized } from '../../kit/sized.ts';
-import { allBlocks, type Block, pictures } from '../../rules/blocks.ts';
+import { allBlocks, type Block, isClusterStep, pictures } from '../../rules/blocks.ts';
 import { systemPart } from '../../kit/system-parts.ts';
 import { readCommands, type ShellCommand } from './shell-commands.ts';
 
 /** Commands that start the services. The tests skip them, since the services already run. */
 const starters = ['npm start', 'npx lts standalone'];
 const examples = allBlocks.filter(({ notRun, language }) => notRun === undefined && !pictures.includes(language));
-/** All pages but those that need a real shell: the tests of features/cluster and features/grpc run them. */
-const all = [...new Set(examples.map(({ page }) => page))].filter(
-  (page) => !['docs/operations/cluster.md', 'docs/guides/grpc.md'].includes(page),
-);
-/** The pages that everybody tries first. The others are for `npm run test:long`. */
+/** All examples but those that need a real shell: the tests of features/cluster and features/grpc run them. */
+const all = examples.filter((block) => !isClusterStep(block) && block.page !== 'docs/guides/grpc.md');
+/** The pages that everybody tries first. Their rules, and the other pages, are for `npm run test:long`. */
 const firstPages = [
   'README.md',
   'docs/guides/getting-started.md',
@@ -40,7 +38,9 @@ const firstPages = [
   'docs/guides/reruns.md',
   'docs/guides/schedules-in-code.md',
 ];
-const pages = sized(firstPages, all);
+const firstExamples = all.filter(({ page, chapter }) => firstPages.includes(page) && chapter !== 'Rules');
+const chosen = sized(firstExamples, all);
+const pages = sized(firstPages, [...new Set(all.map(({ page }) => page))]);
 
 const run = promisify(execFile);
 const bin = (name: string): string => join(packageRoot, 'node_modules/.bin', name);
@@ -180,7 +180,7 @@ describe('the examples of the documentation', () => {
 
   it.each(pages)('%s', async (page) => {
     const broken: string[] = [];
-    for (const block of examples.filter((each) => each.page === page))
+    for (const block of chosen.filter((each) => each.page === page))
       await runExample(block).catch((error: unknown) => broken.push(`${page}:${block.line}: ${String(error)}`));
     expect(broken).toEqual([]);
   });

@@ -14,12 +14,12 @@ import { serveNginx } from '../../kit/nginx.ts';
 import { lastingPort } from '../../kit/ports.ts';
 import { ServiceProcess } from '../../kit/service-process.ts';
 
-const page = readFileSync(join(packageRoot, 'docs/operations/proxies.md'), 'utf8');
+const page = readFileSync(join(packageRoot, 'docs/operations/deploy.md'), 'utf8');
 const start = { nginx: serveNginx, haproxy: startHaproxy };
 /** Longer than the silence after which each proxy ends a stream by default. */
 const silentMs = 75_000;
 
-describe.each(['nginx', 'haproxy'] as const)('behind %s as docs/operations/proxies.md sets it up', (kind) => {
+describe.each(['nginx', 'haproxy'] as const)('behind %s as docs/operations/deploy.md sets it up', (kind) => {
   it('streams stay open, however much a worker sends and however long both sides are silent', async () => {
     const dir = mkdtempSync(join(tmpdir(), 'lts-proxies-'));
     onTestFinished(() => rmSync(dir, { recursive: true, force: true }));

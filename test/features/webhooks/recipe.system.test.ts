@@ -20,7 +20,10 @@ it("the guide's receiver runs each signed event once, and no other", async () =>
   const folder = mkdtempSync(join(tmpdir(), 'lts-webhook-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const file = join(folder, 'receiver.mjs');
-  writeFileSync(file, blocksOf('docs/guides/webhooks.md')[0]?.text ?? '');
+  writeFileSync(
+    file,
+    blocksOf('docs/guides/unique-jobs.md').find((block) => block.file === 'receiver.mjs')?.text ?? '',
+  );
   const { webhookServer } = (await import(file)) as { webhookServer: (client: unknown, secret: string) => Server };
   const server = webhookServer(lts.client, 'secret').listen(0, '127.0.0.1');
   onTestFinished(() => void server.close());

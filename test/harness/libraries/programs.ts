@@ -51,16 +51,8 @@ export function pythonWorker(options: { client: object; group: string } & Record
 
 /** Returns an example of the guide, for this console. */
 export function exampleOf(file: string, consoleUrl: string): string {
-  const block = [
-    'guides/other-languages',
-    'guides/python',
-    'guides/django',
-    'guides/go',
-    'guides/durable-steps',
-    'reference/python',
-    'reference/polling',
-  ]
-    .flatMap((page) => blocksOf(`docs/${page}.md`))
+  const block = ['other-languages', 'python', 'go']
+    .flatMap((page) => blocksOf(`docs/guides/${page}.md`))
     .find((each) => each.file === file);
   if (block === undefined) throw new Error(`the guide has no ${file}`);
   return block.text.replaceAll('http://127.0.0.1:7480', consoleUrl.replace(/\/$/, ''));

@@ -33,7 +33,7 @@ export function chunkBytesOf({ runState }: Run): number {
     : 0;
 }
 
-/** Returns the state for clients and failure handlers. A journal that fits into a checkpoint is whole, as those of 0.23.0 expect. */
+/** Returns the state for clients and failure handlers. A journal that fits into a checkpoint is whole. */
 export async function shownState(store: Store, run: Run): Promise<RunState | undefined> {
   const bytes = chunkBytesOf(run);
   const journal = bytes > 0 && bytes < 2 * maxStateBytes && (await journalOf(store, run, true));

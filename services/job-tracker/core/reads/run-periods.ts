@@ -77,7 +77,7 @@ export function isForPastPeriod(job: Job__Output, { nominal, period }: RunPeriod
   return isNever(job.cron_expression) && period !== undefined && period.until <= nominal;
 }
 
-/** Returns the job of a run that stands for another time. Its period has fixed bounds, which older workers obey too. */
+/** Returns the job of a run that stands for another time. Its period has fixed bounds. */
 export function jobFor(bytes: Buffer, nominal: number): Buffer {
   const job = { ...decodeJob(bytes), nominal_time: nominal };
   return encodeJob({ ...job, data_period: runPeriodOf(job, nominal).period ?? null });

@@ -12,7 +12,7 @@ export interface Applied {
   revision: number;
   /** Each task with the hash of its last applied definition. The hash is empty while a change is under way. */
   schedules: [taskId: string, hash: string][];
-  /** The fields of each task as they were last declared. Trackers before 0.25.0 drop this member. */
+  /** The fields of each task as they were last declared. Missing in what trackers before 0.25.0 have stored. */
   fields?: [taskId: string, hashes: FieldHashes][];
   /** The types whose failure handlers it declares. */
   handlers: string[];

@@ -200,7 +200,7 @@ describe('an API server with Pod Security "restricted"', () => {
   });
 
   it('takes the plain manifests by the steps of the manual', async () => {
-    const page = readFileSync(join(packageRoot, 'docs/operations/kubernetes.md'), 'utf8');
+    const page = readFileSync(join(packageRoot, 'docs/operations/deploy.md'), 'utf8');
     const steps = /## Plain manifests[^]*?```sh\n([^`]+)/.exec(page)?.[1] ?? '';
     for (const step of linesOf(steps)) await api.kubectl(step.replace('kubectl ', ''));
     expect(await hasPods(api, 'lts', 10)).toBe(true);
