@@ -67,7 +67,7 @@ describe('a caller with a role in some groups', () => {
 
   it('may not make calls about the whole cluster', async () => {
     const all = rpcs.flatMap(({ name, scope }) => (scope === 'cluster' ? [name] : []));
-    expect(all).toContain('AdminService/DrainNode');
+    expect(all).toContain('AdminService/ResendFeedback');
     for (const method of all) {
       expect(await call(['administer:*'], method, {})).toEqual({});
       expect(await call(['administer:billing'], method, {})).toBe('NOT_PERMITTED');

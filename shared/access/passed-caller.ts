@@ -13,7 +13,7 @@ const tokenKey = 'lts-caller-token-id';
 const administersKey = 'lts-caller-administers';
 /** The groups in which the caller may start work, separated by commas. */
 const startsKey = 'lts-caller-starts';
-/** The grants of the caller, separated by spaces. Only calls with the scope `entry` have them. */
+/** The grants of the caller, separated by spaces. Only calls with the scope `entry` or `node` have them. */
 const grantsKey = 'lts-caller-grants';
 /** The user agent with which gateways call JobTrackers. */
 export const gatewayAgent = 'lts-gateway';
@@ -40,15 +40,20 @@ export function passCaller(metadata: Metadata, call: Pick<IncomingCall, 'getPeer
   metadata.set(tokenKey, encodeURIComponent(caller?.tokenId ?? ''));
   metadata.set(administersKey, String(administers));
   metadata.set(startsKey, caller?.rights.groupsOf(startRoles).patterns.join() ?? '*');
-  if (rpcAt(call.getPath())?.scope === 'entry')
-    metadata.set(grantsKey, caller?.rights.grants.join(' ') ?? 'administer');
+  const scope = rpcAt(call.getPath())?.scope;
+  if (scope === 'entry' || scope === 'node') metadata.set(grantsKey, caller?.rights.grants.join(' ') ?? 'administer');
 }
 
 /** Returns the rights of a caller, whether direct or behind a gateway. Undefined if the server asks for no tokens. */
 export function rightsOf(call: Pick<IncomingCall, 'metadata'>): Rights | undefined {
   const caller = callerOf(call);
-  const [passed] = administersAll(caller) ? call.metadata.get(grantsKey) : [];
-  return passed === undefined ? caller?.rights : new Rights(String(passed).split(' '));
+  return (administersAll(caller) ? passedRights(call.metadata) : undefined) ?? caller?.rights;
+}
+
+/** Returns the rights that `passCaller` has put into metadata. */
+export function passedRights(metadata: Metadata): Rights | undefined {
+  const [passed] = metadata.get(grantsKey);
+  return passed === undefined ? undefined : new Rights(String(passed).split(' '));
 }
 
 /**

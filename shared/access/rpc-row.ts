@@ -48,9 +48,17 @@ export interface GroupScope<Request, Response> {
  * - `cluster`: all
  * - `jobs`: those that each submitted job names; the other jobs of a batch pass
  * - `entry`: those of an entry of the catalog, which the tracker checks with `rightsOf`
+ * - `node`: that of a worker, and all for other nodes, which the tracker checks with `rightsOf`
  * - `stream`: the one in the first message, which the handler checks with `requireGroup`
  */
-export type Scope<Request, Response> = 'none' | 'cluster' | 'jobs' | 'entry' | 'stream' | GroupScope<Request, Response>;
+export type Scope<Request, Response> =
+  | 'none'
+  | 'cluster'
+  | 'jobs'
+  | 'entry'
+  | 'node'
+  | 'stream'
+  | GroupScope<Request, Response>;
 
 /**
  * The effect of a call:

@@ -280,8 +280,8 @@ const rows: RpcRows = {
   'AdminService/SetGroupLimits': { ...operateRow, scope: groupScope, target: [] },
   'AdminService/SetKeyLimits': { ...operateRow, scope: groupScope, target: ['limit_key'] },
   'AdminService/ListKeys': { ...readRow, scope: groupScope },
-  'AdminService/DrainNode': { ...operateRow, scope: 'cluster', target: ['node_id'], route: 'node' },
-  'AdminService/UndrainNode': { ...operateRow, scope: 'cluster', target: ['node_id'] },
+  'AdminService/DrainNode': { ...operateRow, scope: 'node', target: ['node_id'], route: 'node' },
+  'AdminService/UndrainNode': { ...operateRow, scope: 'node', target: ['node_id'] },
   'AdminService/ListAudit': {
     ...administerRow,
     scope: { ...groupsScope, list: { entries: groupOfEntry } },

@@ -53,3 +53,8 @@ export interface NewFailureHandler extends Pick<JobInput, 'max_retry_times' | 'r
   /** Whether that job takes back work of the failed run, so that a retry that keeps work needs `force`. If it is unset, such a retry needs `nothing_undone`. */
   undoes?: boolean;
 }
+
+/** Returns the id of the run that a job with this task id handles. Undefined if it is no handler's job. */
+export function handledRunOf(taskId: string): string | undefined {
+  return /^(?:failure|cancel):([\da-f-]{36})$/.exec(taskId)?.[1];
+}

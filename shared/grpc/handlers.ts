@@ -41,7 +41,7 @@ export type Authorize = (call: IncomingCall) => Caller | undefined | Promise<Cal
 export type Observe = (call: IncomingCall) => Promise<CallEnd> | undefined;
 
 /** Called with the outcome of a call. Never rejects. */
-export type CallEnd = (error: LtsError | undefined) => Promise<void>;
+export type CallEnd = (error: LtsError | undefined, reply?: unknown) => Promise<void>;
 
 /** The checks and hooks that a server applies to all its calls. */
 export interface CallRules {
@@ -172,7 +172,7 @@ async function withEnd<Res>(begun: Promise<CallEnd>, handle: () => Promise<Res> 
   const end = await begun;
   try {
     const reply = await handle();
-    await end(undefined);
+    await end(undefined, reply);
     return reply;
   } catch (error) {
     await end(toLtsError(error));

@@ -60,7 +60,7 @@ const previewFields = {
 const listFields: Record<keyof ListSchedulesRequest, FieldCheck> = {
   node_group: (value, field) => (value === '' ? value : groupCheck(value, field)),
   node_groups: texts(1_000),
-  state: oneOf(['ACTIVE', 'SUSPENDED'], 'SCHEDULE_STATE_'),
+  state: oneOf(['ACTIVE', 'SUSPENDED', 'DELETED'], 'SCHEDULE_STATE_'),
   page_size: whole(0, 2 ** 31 - 1, ' (0 is 100)'),
   page_token: (value, field) =>
     typeof value === 'string' ? value : refuse(field, value, 'give next_page_token of the page before'),

@@ -28,7 +28,7 @@ export function canonicalJson(type: DescMessage, json: unknown, clock: Clock): u
   for (const [name, value] of Object.entries(members)) {
     const field = type.fields.find((each) => each.name === name || each.jsonName === name);
     if (field === undefined) continue;
-    if (field.fieldKind === 'map') members[name] = mapOf(field, value);
+    if (field.fieldKind === 'map') members[name] = mapOf(field, value, clock);
     else if (Array.isArray(value)) members[name] = value.map((each) => valueOf(field, each, clock));
     else if (field.message?.typeName === 'lts.v1.Edge' && typeof value === 'string') members[name] = [{ step: value }];
     else members[name] = valueOf(field, value, clock);
@@ -58,9 +58,10 @@ function withPayload({ payload_json: json, payload_text: plain, ...job }: Member
   return { ...typed, ...job, payload: Buffer.from(forms[0]).toString('base64') };
 }
 
-function mapOf({ name }: DescField, map: unknown): unknown {
+function mapOf({ name, message }: DescField, map: unknown, clock: Clock): unknown {
   if (!hasMembers(map)) return map;
   const entries = Object.entries(map).map(([key, given]): [string, unknown] => {
+    if (message !== undefined) return [key.toWellFormed(), canonicalJson(message, given, clock)];
     // The parser cannot tell this key of a map from the member of a job.
     const value: unknown = key === 'payload_json' ? JSON.parse(String(given)) : given;
     const mended = typeof value === 'string' ? value.toWellFormed() : value;
@@ -99,6 +100,9 @@ function valueOf(field: DescField, value: unknown, clock: Clock): unknown {
   if (field.name === 'equals') return textOf(value);
   // The decoder reads a number of any kind from a string, and refuses one that does not fit.
   if (value instanceof ExactNumber && field.scalar !== ScalarType.STRING) return value.text;
+  const isWhole = field.scalar === ScalarType.INT32 || field.scalar === ScalarType.INT64;
+  if (isWhole && typeof value === 'number' && !Number.isInteger(value))
+    throw new LtsError('INVALID_ARGUMENT', `${field.name} is ${value}; give a whole number`);
   if (typeof value !== 'string') return value;
   if (field.scalar === ScalarType.STRING && !value.isWellFormed()) {
     refuseBrokenName(field.name);

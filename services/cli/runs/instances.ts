@@ -32,7 +32,7 @@ export function instanceName(id: string | undefined, options: ValuesOf<typeof ru
 /** Reads one instance. Throws INSTANCE_NOT_FOUND. */
 export async function readInstance(
   target: Target,
-  name: InstanceName & { wait?: number; with_parts?: boolean; follow_submit?: boolean },
+  name: InstanceName & { wait?: number; with_parts?: boolean; with_links?: boolean; follow_submit?: boolean },
 ): Promise<Instance__Output> {
   const { instance } = await target.call('AdminService/GetInstance', name);
   if (instance === null)

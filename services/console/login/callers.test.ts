@@ -14,7 +14,7 @@ describe('the limits of a caller', () => {
     const limits = limitsOf(callerWith('read', 'operate:shop', 'operate:etl-*'));
     expect(limits['AdminService/ListQueues']).toBeUndefined();
     expect(limits['JobService/RetryJobs']).toEqual({ roles: ['operate'], groups: ['shop', 'etl-*'] });
-    expect(limits['AdminService/DrainNode']).toEqual({ roles: ['operate'], groups: [] });
+    expect(limits['AdminService/ResendFeedback']).toEqual({ roles: ['operate'], groups: [] });
     expect(limits['payloads']?.groups).toEqual(['shop', 'etl-*']);
     expect(mayCall(callerWith('submit'), '/lts.v1.AdminService/ListQueues')).toBe(false);
   });

@@ -1,4 +1,5 @@
 import type { Server, UntypedHandleCall } from '@grpc/grpc-js';
+import { passedRights } from '../../../shared/access/passed-caller.ts';
 import { groupIn, isChange, type Message, type Rpc, textIn } from '../../../shared/access/rpc-row.ts';
 import { maxWaitMs, mayWait, rpcs } from '../../../shared/access/rpc-table.ts';
 import { LtsError, toLtsError } from '../../../shared/errors/lts-error.ts';
@@ -165,7 +166,9 @@ async function knownNodes(deps: CallDeps, { metadata }: UnaryCall): Promise<stri
   const nodes = asked.flatMap(
     ({ answer }) => (answer as ResponseOf<'AdminService/ListNodes'> | undefined)?.nodes ?? [],
   );
-  const ids = new Set(nodes.filter(({ kind }) => kind !== 'NODE_KIND_JOB_CLIENT').map((node) => node.node_id));
+  const operated = metadata && passedRights(metadata)?.groupsOf(['operate']);
+  const own = nodes.filter(({ kind, node_group: group }) => kind !== 'NODE_KIND_JOB_CLIENT' && operated?.has(group));
+  const ids = new Set(own.map((node) => node.node_id));
   return [...ids].toSorted().slice(0, 50).join(', ') || 'none';
 }
 

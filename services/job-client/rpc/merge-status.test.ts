@@ -39,6 +39,7 @@ const node = (
 
 const queue = (node_group: string, more: Partial<Queue__Output> = {}): Queue__Output => ({
   node_group,
+  declared_rules: [],
   feedback_unclaimed_since: 0,
   waiting: 0,
   held_by_key: 0,

@@ -59,6 +59,8 @@ function mergeQueue(a: Queue__Output, b: Queue__Output): Queue__Output {
     waiting: a.waiting + b.waiting,
     held_by_key: a.held_by_key + b.held_by_key,
     ...((a.in_backoff ?? b.in_backoff) !== undefined && { in_backoff: Math.max(a.in_backoff ?? 0, b.in_backoff ?? 0) }),
+    declared_rules: [...a.declared_rules, ...b.declared_rules],
+    declared_limits: { ...a.declared_limits, ...b.declared_limits },
     has_keys: a.has_keys || b.has_keys,
     ready: a.ready + b.ready,
     executing: a.executing + b.executing,

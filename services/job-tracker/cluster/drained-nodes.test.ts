@@ -21,13 +21,15 @@ describe('DrainedNodes', () => {
     expect(here.nodes.known).toBe(false);
     await settle();
     expect(here.nodes.known).toBe(true);
-    expect(await Promise.all([here.nodes.drain('w1', anyone), there.nodes.drain('w2', anyone)])).toEqual([true, true]);
+    expect(
+      await Promise.all([here.nodes.drain({ nodeId: 'w1' }, anyone), there.nodes.drain({ nodeId: 'w2' }, anyone)]),
+    ).toEqual([true, true]);
     await settle();
     for (const { nodes } of [here, there])
       expect(nodes.byUser.map(({ nodeId }) => nodeId).toSorted()).toEqual(['w1', 'w2']);
-    expect(await there.nodes.drain('w1', anyone)).toBe(false);
-    expect(await there.nodes.undrain('w1')).toBe(true);
-    expect(await there.nodes.undrain('w1')).toBe(false);
+    expect(await there.nodes.drain({ nodeId: 'w1' }, anyone)).toBe(false);
+    expect(await there.nodes.undrain('w1', () => true)).toBe(true);
+    expect(await there.nodes.undrain('w1', () => true)).toBe(false);
     await settle();
     expect([here.nodes.has('w1'), here.nodes.has('w2')]).toEqual([false, true]);
     expect(here.changes()).toBeGreaterThanOrEqual(3);
@@ -40,7 +42,7 @@ describe('DrainedNodes', () => {
     await settle();
     expect([nodes.isLeaving('a-1'), nodes.isLeaving('b-1'), nodes.has('b')]).toEqual([false, true, false]);
     expect(nodes.byUser).toEqual([]);
-    expect(await nodes.undrain('b')).toBe(false);
+    expect(await nodes.undrain('b', () => true)).toBe(false);
   });
 
   it.each([
@@ -53,7 +55,7 @@ describe('DrainedNodes', () => {
     const { nodes } = follower(hub);
     await settle();
     expect([nodes.known, nodes.byUser.length]).toEqual([true, 0]);
-    await nodes.drain('w1', anyone);
+    await nodes.drain({ nodeId: 'w1' }, anyone);
     await settle();
     expect(nodes.has('w1')).toBe(true);
   });
@@ -77,6 +79,8 @@ describe('DrainedNodes', () => {
     const hub = new LocalRegistryHub();
     const full = Array.from({ length: 1_000 }, (_, i) => ({ nodeId: `w${i}`, incarnation: '', since: 0 }));
     await new LocalRegistry(hub).document('drained').write(Buffer.from(JSON.stringify(full)), 'create');
-    await expect(follower(hub).nodes.drain('one more', anyone)).rejects.toMatchObject({ reason: 'INVALID_ARGUMENT' });
+    await expect(follower(hub).nodes.drain({ nodeId: 'one more' }, anyone)).rejects.toMatchObject({
+      reason: 'INVALID_ARGUMENT',
+    });
   });
 });

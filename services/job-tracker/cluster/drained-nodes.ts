@@ -13,15 +13,30 @@ export interface DrainedNode {
   incarnation: string;
   /** Wall time in milliseconds, for display. */
   since: number;
+  /** The group of the node's workers, if they have one. */
+  group?: string | undefined;
+  /** Set if the drain holds only for the workers of `group`, because its user may not operate other nodes. */
+  isLimited?: boolean | undefined;
 }
+
+/** What a user drains. */
+export type Drain = Pick<DrainedNode, 'nodeId' | 'group' | 'isLimited'>;
 
 /** Schema of the document. Data from the registry is untrusted, so its size and form are checked. */
 const schema = z
-  .array(z.object({ nodeId: z.string().min(1).max(128), incarnation: z.string().max(64), since: z.number().int() }))
+  .array(
+    z.object({
+      nodeId: z.string().min(1).max(128),
+      incarnation: z.string().max(64),
+      since: z.number().int(),
+      group: z.string().max(64).optional(),
+      isLimited: z.boolean().optional(),
+    }),
+  )
   .max(1_000);
 const maxEntries = 1_000;
 const maxTries = 10;
-/** The kind of the catalog that has an entry for each drained node, by its id. */
+/** The kind of the catalog that has an entry for each drain. */
 const storedKind = 'drained';
 
 /**
@@ -59,10 +74,12 @@ export class DrainedNodes {
     while (this.#copy !== undefined && !isStopped()) {
       const rows = await this.#copy.listEntries(storedKind).catch(() => this.#clock.sleep(1_000));
       if (!rows) continue;
-      for (const { name: nodeId, changedAt: since } of rows)
+      for (const { body, changedAt: since } of rows) {
+        const drain = JSON.parse(body) as Drain;
         await this.#change((nodes) =>
-          isDrained(nodes, nodeId) ? undefined : [...nodes, { nodeId, incarnation: '', since }],
+          nodes.some((node) => isSame(node, drain)) ? undefined : [...nodes, { ...drain, incarnation: '', since }],
         );
+      }
       return;
     }
   }
@@ -77,9 +94,9 @@ export class DrainedNodes {
     return this.#nodes.filter(({ incarnation }) => incarnation === '');
   }
 
-  /** Whether a user has drained the node. */
-  has(nodeId: string): boolean {
-    return isDrained(this.#nodes, nodeId);
+  /** Whether a user has drained the node. `group` is that of a worker. */
+  has(nodeId: string, group?: string): boolean {
+    return isDrained(this.#nodes, nodeId, group);
   }
 
   /** Whether this incarnation is shutting down. */
@@ -91,25 +108,24 @@ export class DrainedNodes {
    * Returns whether the node was not drained before. `check` throws if it must not be drained in addition to the
    * others. It sees the list that the write replaces, so of two simultaneous drains one sees the other.
    */
-  async drain(nodeId: string, check: (already: readonly DrainedNode[]) => void): Promise<boolean> {
+  async drain(drain: Drain, check: (already: readonly DrainedNode[]) => void): Promise<boolean> {
     const isNew = await this.#change((nodes) => {
-      if (isDrained(nodes, nodeId)) return undefined;
+      if (nodes.some((node) => isSame(node, drain))) return undefined;
       check(nodes);
-      return [...nodes, this.#entry(nodeId, '')];
+      return [...nodes, { ...this.#entry(drain.nodeId, ''), ...drain }];
     });
-    await this.#copy?.putEntry(
-      { kind: storedKind, name: nodeId, revision: 1, changedAt: this.#clock.now(), body: '{}' },
-      null,
-    );
+    const entry = { kind: storedKind, name: storedNameOf(drain), body: JSON.stringify(drain) };
+    await this.#copy?.putEntry({ ...entry, revision: 1, changedAt: this.#clock.now() }, null);
     return isNew;
   }
 
-  /** Returns whether the node was drained before. */
-  async undrain(nodeId: string): Promise<boolean> {
-    await this.#copy?.deleteEntry(storedKind, nodeId, 1);
-    return this.#change((nodes) =>
-      isDrained(nodes, nodeId) ? nodes.filter((node) => !isByUser(node, nodeId)) : undefined,
-    );
+  /** Ends the drains of a node that `mayEnd` allows, and returns whether there were any. */
+  async undrain(nodeId: string, mayEnd: (drain: Drain) => boolean): Promise<boolean> {
+    const ends = (node: DrainedNode): boolean => isByUser(node, nodeId) && mayEnd(node);
+    if (this.#copy !== undefined)
+      for (const drain of this.#decode(await this.#document.read()).filter(ends))
+        await this.#copy.deleteEntry(storedKind, storedNameOf(drain), 1);
+    return this.#change((nodes) => (nodes.some(ends) ? nodes.filter((node) => !ends(node)) : undefined));
   }
 
   /** Announces that this process will leave. Removes processes that have left, by `isAlive`. */
@@ -152,9 +168,17 @@ export class DrainedNodes {
   }
 }
 
-/** Whether a user has drained the node. */
-export function isDrained(nodes: readonly DrainedNode[], nodeId: string): boolean {
-  return nodes.some((node) => isByUser(node, nodeId));
+/** Whether a user has drained the node. `group` is that of a worker. */
+export function isDrained(nodes: readonly DrainedNode[], nodeId: string, group?: string): boolean {
+  return nodes.some((node) => isByUser(node, nodeId) && (!node.isLimited || node.group === group));
+}
+
+function storedNameOf({ nodeId, group, isLimited }: Drain): string {
+  return JSON.stringify(isLimited ? [nodeId, group] : [nodeId]);
+}
+
+function isSame(node: DrainedNode, drain: Drain): boolean {
+  return node.incarnation === '' && storedNameOf(node) === storedNameOf(drain);
 }
 
 /** Whether this incarnation is shutting down. */

@@ -1,4 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest';
+import { GroupSet } from '../../../shared/access/group-set.ts';
 import { silentLogger } from '../../../shared/log/logger.ts';
 import { LocalRegistryHub } from '../../../shared/registry/registries/local-hub.ts';
 import { LocalRegistry } from '../../../shared/registry/registries/local.ts';
@@ -24,10 +25,34 @@ describe('NodeDrain', () => {
   const drainBy = (known: DrainedNodes): NodeDrain =>
     new NodeDrain(known, {
       trackers: () => trackers.map((nodeId) => ({ nodeId, incarnation: `${nodeId}-1`, address: '' })),
-      workers: () => ['w1', 'w2'],
+      workers: () => ['w1', 'w2'].map((nodeId) => ({ nodeId, group: 'g' })),
     });
   /** A tracker that has heard of no drain. */
   const notToldYet = (): NodeDrain => drainBy(drained());
+
+  it('lets the operator of a group drain no tracker or foreign worker, even by the id of an own worker', async () => {
+    const known = drained();
+    known.follow(() => undefined);
+    const workers = [
+      { nodeId: 'a', group: 'shop' },
+      { nodeId: 'a', group: 'bank' },
+      { nodeId: 'secret', group: 'bank' },
+    ];
+    const own = new NodeDrain(known, {
+      trackers: () => [{ nodeId: 'a', incarnation: 'a-1', address: '' }],
+      workers: () => workers,
+    });
+    const [shop, bank] = [new GroupSet(['shop']), new GroupSet(['bank'])];
+    expect(await own.drain('a', shop)).toBe(true);
+    expect(await own.undrain('a', bank)).toBe(false);
+    await settle();
+    expect([known.has('a', 'shop'), known.has('a', 'bank'), known.has('a')]).toEqual([true, false, false]);
+    await expect(own.drain('secret', shop)).rejects.toThrow(/known are a$/);
+    await own.drain('secret');
+    await settle();
+    await expect(own.undrain('secret', bank)).rejects.toMatchObject({ reason: 'NOT_PERMITTED' });
+    expect(await own.undrain('a')).toBe(true);
+  });
 
   it('drains trackers and workers, and lists the known nodes when an id is unknown', async () => {
     expect(await drain.drain('a')).toBe(true);

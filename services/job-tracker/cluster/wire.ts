@@ -16,6 +16,7 @@ export interface Cluster {
 /** What the cluster needs to know of a worker. */
 interface KnownWorker {
   identity: { nodeId: string };
+  group: string;
   session: unknown;
   polls: unknown;
 }
@@ -34,7 +35,7 @@ export function wireCluster(
   const drained = new DrainedNodes(ports.registry, clock, ports.log, ports.store.catalog);
   const drain = new NodeDrain(drained, {
     trackers: () => view.assignment?.trackers ?? [],
-    workers: () => Array.from(workers(), (worker) => worker.identity.nodeId),
+    workers: () => Array.from(workers(), ({ identity, group }) => ({ nodeId: identity.nodeId, group })),
   });
   return { view, membership, drained, drain };
 }

@@ -236,7 +236,7 @@ function wirePeers(deps: Foundation, { ports: { config }, wired, workerJoined: j
     {
       trackerId: () => deps.member()?.nodeId ?? '',
       storeId: () => ownership.storeId,
-      isDrained: (nodeId) => deps.drained.has(nodeId),
+      isDrained: (nodeId, group) => deps.drained.has(nodeId, group),
       graceMs: config.grace,
       pingIntervalMs: config.pingInterval,
     },

@@ -1,14 +1,15 @@
 import { maxCarriedBytes } from '../../../shared/text/result-size.ts';
 import type { UntypedHandleCall } from '@grpc/grpc-js';
 import { callerOf } from '../../../shared/access/caller.ts';
-import { originOf, startGroupsOf } from '../../../shared/access/passed-caller.ts';
+import type { GroupSet } from '../../../shared/access/group-set.ts';
+import { originOf, rightsOf, startGroupsOf } from '../../../shared/access/passed-caller.ts';
 import type { Revocation } from '../../../shared/access/tokens/revocations.ts';
 import { LtsError } from '../../../shared/errors/lts-error.ts';
 import type { ListAttemptsRequest__Output } from '../../../shared/grpc/generated/lts/v1/ListAttemptsRequest.ts';
 import type { RevokedTokens as RevokedTokensView } from '../../../shared/grpc/generated/lts/v1/RevokedTokens.ts';
 import type { ListAttemptsResponse } from '../../../shared/grpc/generated/lts/v1/ListAttemptsResponse.ts';
 import type { ResendFeedbackRequest__Output } from '../../../shared/grpc/generated/lts/v1/ResendFeedbackRequest.ts';
-import { callerLeft, type Handlers } from '../../../shared/grpc/handlers.ts';
+import { callerLeft, type Handlers, type IncomingCall } from '../../../shared/grpc/handlers.ts';
 import type { ListNodesResponse } from '../../../shared/grpc/generated/lts/v1/ListNodesResponse.ts';
 import type { ReceivedOf } from '../../../shared/grpc/methods.ts';
 import { type UnaryService, unaryHandlers } from '../../../shared/grpc/unary-handlers.ts';
@@ -104,8 +105,8 @@ export function adminService(handlers: Handlers, deps: AdminDeps): Record<string
       await reportRelay(deps, request, originOf(call).caller, startGroupsOf(call));
       return {};
     },
-    DrainNode: async ({ node_id }) => ({ changed: await drain.drain(node_id) }),
-    UndrainNode: async ({ node_id }) => ({ changed: await drain.undrain(node_id) }),
+    DrainNode: async ({ node_id }, call) => ({ changed: await drain.drain(node_id, operatedBy(call)) }),
+    UndrainNode: async ({ node_id }, call) => ({ changed: await drain.undrain(node_id, operatedBy(call)) }),
     GetCluster: ({ summary }) => (summary ? clusterSummary(deps) : clusterStatus(deps)),
     ExplainInstance: async (request) => explainTarget(deps, await deps.requestIds.resolve(request)),
     ...accessHandlers(deps),
@@ -114,6 +115,10 @@ export function adminService(handlers: Handlers, deps: AdminDeps): Record<string
       resent: await resendFeedback(deps, request),
     }),
   });
+}
+
+function operatedBy(call: IncomingCall): GroupSet | undefined {
+  return rightsOf(call)?.groupsOf(['operate']);
 }
 
 type AccessMethod = 'ListAudit' | 'RecordAudit' | 'RevokeTokens' | 'ListRevokedTokens';

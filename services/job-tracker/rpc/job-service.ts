@@ -28,7 +28,6 @@ import type { ShardLoads } from '../features/shards/shard-loads.ts';
 import { type BatchDeps, readBatch } from '../core/admit/parts/read-batch.ts';
 import { eraseJobs, type EraseRequestDeps } from '../features/erasure/erase-request.ts';
 import { EarlierRuns } from '../features/waiting/earlier-runs.ts';
-import { unchangedCalls } from '../access/audit/unchanged-calls.ts';
 
 export type JobDeps = RerunDeps &
   CancelManyDeps &
@@ -120,7 +119,6 @@ async function retryJobs(
     skipped,
     warnings = [],
   } = await rerunMany({ ...deps, checkStart: startCheckOf(call) }, request);
-  if (!answers.some(({ outcome }) => outcome === 'RETRY_OUTCOME_ACCEPTED')) unchangedCalls.add(call);
   const runs = await withListedPeriods(
     deps.store,
     answers.map(({ row }) => row),

@@ -50,6 +50,7 @@ import type {
   StoppedRuns,
 } from '../features/schedules/edits/schedule-control.ts';
 import { listSchedules } from '../features/schedules/lists/list-schedules.ts';
+import { listDeleted } from '../features/schedules/lists/list-deleted.ts';
 import { toLastRun, toPastSchedule, toSchedule } from '../features/schedules/lists/schedule-views.ts';
 import type { WithAudit } from '../store/audit-store.ts';
 import type { WithStatus } from '../store/status-store.ts';
@@ -86,17 +87,7 @@ export function scheduleService(handlers: Handlers, deps: ScheduleDeps): Record<
     ApplyAll: refuseApplyAll,
     ...periodHandlers(deps),
     GetSchedule: (request) => showSchedule(deps, request),
-    ListSchedules: async (request) => {
-      checkScheduleList(request);
-      ownership.requireAccepting();
-      const page = await listSchedules(
-        { store, calendars, clock },
-        request,
-        clock.now(),
-        request.failing ? openPeriodNames(deps.catalog).keys() : [],
-      );
-      return { ...page, schedules: await withDocuments(deps, page.schedules ?? []) };
-    },
+    ListSchedules: (request) => listPage(deps, request),
     ApplyDefinitions: (request, call) => applyDefinitions(deps, request, call),
     PutSchedule: (request, call) => putSchedule(deps, request, call),
     ListAppliedGroups: ({ owner }) => deps.definitions.groupsOf(owner),
@@ -126,9 +117,10 @@ export function scheduleService(handlers: Handlers, deps: ScheduleDeps): Record<
       ownership.requireAccepting();
       return listVersions(store, request);
     },
-    ForecastSchedules: (request) => {
+    ForecastSchedules: async (request) => {
       ownership.requireAccepting();
-      return forecastSchedules({ store, plans: deps.scheduler.plans, calendars, clock }, request);
+      await deps.catalog.refresh();
+      return forecastSchedules({ ...deps, plans: deps.scheduler.plans }, request);
     },
     PreviewSchedule: (request) => {
       const { namespace: _namespace, spread_by: _spread, ...preview } = request;
@@ -169,6 +161,29 @@ function periodHandlers(deps: ScheduleDeps): {
   };
 }
 
+async function listPage(
+  deps: ScheduleDeps,
+  request: ReceivedOf<'ScheduleService/ListSchedules'>,
+): Promise<ReplyOf<'ScheduleService/ListSchedules'>> {
+  checkScheduleList(request);
+  deps.ownership.requireAccepting();
+  if (request.state === 'SCHEDULE_STATE_DELETED') return listDeleted(deps.store, request);
+  const withOpenPeriods = request.failing ? openPeriodNames(deps.catalog).keys() : [];
+  const page = await listSchedules(deps, request, deps.clock.now(), withOpenPeriods);
+  return { ...page, schedules: await withDocuments(deps, await withDeletions(deps, page.schedules ?? [])) };
+}
+
+/** Tells each live schedule when the one before it was deleted. The first of a task has version 1. */
+async function withDeletions({ store }: ScheduleDeps, schedules: Schedule[]): Promise<Schedule[]> {
+  const later = schedules.filter(({ version }) => Number(version) > 1);
+  const tasks = later.map(({ job }) => ({ nodeGroup: job?.node_group ?? '', taskId: job?.task_id ?? '' }));
+  const times = tasks.length === 0 ? [] : await store.status.findDeletions(tasks);
+  const deletions = new Map(later.map((each, at) => [each, times[at]]));
+  return schedules.map((each) =>
+    deletions.get(each) ? { ...each, former_deleted_at: deletions.get(each) ?? 0 } : each,
+  );
+}
+
 function previewTrigger(
   { schedules }: ScheduleDeps,
   { own_data: hasOwnData, ...request }: ReceivedOf<'ScheduleService/PreviewTrigger'>,
@@ -182,7 +197,8 @@ async function showSchedule(
   deps: ScheduleDeps,
   request: ReceivedOf<'ScheduleService/GetSchedule'>,
 ): Promise<ReplyOf<'ScheduleService/GetSchedule'>> {
-  return { schedule: await described(deps, await getSchedule(deps, request)) };
+  const [schedule = {}] = await withDeletions(deps, [await getSchedule(deps, request)]);
+  return { schedule: await described(deps, schedule) };
 }
 
 async function described(deps: DocumentDeps, schedule: Schedule): Promise<Schedule | null> {

@@ -8,6 +8,9 @@ export interface AuditRow extends CallRecord {
   seq: number;
   /** A JSON text. Empty if unknown. */
   oldValue: string;
+  /** The tasks of the runs that the call has changed. Lists have only the first `maxListedTasks`. */
+  taskIds: readonly string[];
+  runCount: number;
 }
 
 /** Selects records. Empty texts and 0 select all. */
@@ -15,6 +18,7 @@ export interface AuditFilter {
   caller: string;
   method: string;
   nodeGroup: GroupChoice;
+  /** The target, or one of the tasks. */
   target: string;
   /** Start of the time range, inclusive, and its end, exclusive. */
   from: number;
@@ -48,3 +52,5 @@ export type WithAudit<K extends keyof AuditStore> = { readonly audit: Pick<Audit
 export const maxAuditScan = 20_000;
 /** Number of records that are deleted at once. */
 export const auditStep = 1_000;
+/** Maximum number of tasks of a listed record. */
+export const maxListedTasks = 5;

@@ -133,8 +133,10 @@ export interface QueueStore extends ScheduleReads {
    * common/erased-columns.ts. Deletes their log lines and owed results, and drops the texts that arrive for them later.
    */
   erase(ids: readonly string[]): Promise<void>;
-  /** Stores a dismissal with those of these ended runs that have none yet, in the background. */
-  dismiss(ids: readonly string[], dismissal: Dismissal): Promise<void>;
+  /** Stores a dismissal with those of these ended runs that have none yet, in the background. Undefined removes theirs. */
+  dismiss(ids: readonly string[], dismissal: Dismissal | undefined): Promise<void>;
+  /** Deletes the versions of some schedules that were deleted before this time and are purged. Returns their number. */
+  forgetDeletedSchedules(before: number): Promise<number>;
   /** Frees space in the queues that the store does not reuse by itself. This can take minutes, but delays no other call. */
   compact?(): Promise<void>;
   /** Adds the newest arrivals to the search index, in the background. Call this about every second. */

@@ -80,7 +80,8 @@ export interface GuardedRun {
  * A replaced schedule keeps its row: `sched` and the times that have run (`newSeries`) stay, everything else is new
  * (version + 1, ACTIVE, fires 0), and its existing runs do not change. If the old schedule has due times that it has
  * not answered by createdAt, nothing changes (owes), because only its own plan says what becomes of them. A new
- * schedule has version 1, or 2 if runs of the task live whose key is not guarded.
+ * schedule goes on with the versions of a deleted one. Else it has version 1, or 2 if runs of the task live whose key is
+ * not guarded.
  *
  * Replaced and ignored submissions are remembered by id (past), so that a repeated id gets its first answer; ignored
  * ones only if the client made the id. An admit with such an id gets the same answer. An admit whose task_id belongs to
@@ -348,7 +349,13 @@ export interface PastPeriodsChange extends Pick<PastPeriods, 'nodeGroup' | 'task
   mayHaveRuns: boolean;
 }
 
-/** An earlier definition of a live schedule. */
+/** A deleted schedule that can be restored. */
+export type DeletedSchedule = Omit<PastSchedule, 'lastAt' | 'answeredAt'>;
+
+/** Names a schedule. */
+export type ScheduleTask = Pick<ScheduleRow, 'nodeGroup' | 'taskId'>;
+
+/** An earlier definition of a schedule, or of a deleted one of its task. */
 export interface PastDefinition {
   /** The last version of the schedule that had it. */
   version: number;
@@ -356,6 +363,8 @@ export interface PastDefinition {
   id: string;
   createdAt: number;
   job: Buffer;
+  /** Time at which the schedule was deleted with this definition. 0 if it was not. */
+  deletedAt: number;
 }
 
 /** Status reads of schedules. They run beside the commits. */
@@ -369,7 +378,15 @@ export interface ScheduleQueries {
   }): Promise<ScheduleRow[]>;
   /** Lists schedules by (nextAt, sched), after such a key. Those of other groups may be among them. */
   listNextSchedules(nodeGroup: GroupChoice, after: ScheduleKey, limit: number): Promise<ScheduleRow[]>;
-  /** Lists earlier definitions of a live schedule, newest first, as far as they are kept. */
+  /** Lists deleted schedules whose task has no other, by (group, task_id), after such a pair, until they are purged. */
+  listDeletedSchedules(
+    nodeGroup: GroupChoice,
+    after: ScheduleTask | undefined,
+    limit: number,
+  ): Promise<DeletedSchedule[]>;
+  /** Returns for each task when a schedule of it was last deleted, as far as its versions tell. 0 means never. */
+  findDeletions(tasks: readonly ScheduleTask[]): Promise<number[]>;
+  /** Lists earlier definitions of a task's schedules, newest first, as far as they are kept. */
   listDefinitions(nodeGroup: string, taskId: string): Promise<PastDefinition[]>;
   /** Returns the text of `keepLastRuns`. */
   findLastRuns(sched: number): Promise<string | undefined>;

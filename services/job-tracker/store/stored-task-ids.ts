@@ -45,6 +45,9 @@ function statusOf(status: StatusStore): StatusStore {
     listByIds: (filter, range) => status.listByIds(toStored(filter), range),
     listSchedules: (filter) => status.listSchedules({ ...filter, after: toStored(filter.after) }).then(allGiven),
     listNextSchedules: (group, after, limit) => status.listNextSchedules(group, after, limit).then(allGiven),
+    listDeletedSchedules: (group, after, limit) =>
+      status.listDeletedSchedules(group, toStored(after), limit).then(allGiven),
+    findDeletions: (tasks) => status.findDeletions(tasks.map(toStored)),
     listDefinitions: (group, taskId) => status.listDefinitions(group, storedFormOf(taskId)),
     listPastPeriods: (after, limit) => status.listPastPeriods(toStored(after), limit).then(allGiven),
     findPastPeriods: (group, taskId) => status.findPastPeriods(group, storedFormOf(taskId)).then(toGiven),

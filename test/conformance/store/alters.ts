@@ -282,7 +282,7 @@ export function alters(fixture: () => StoreFixture): void {
       applied: false,
     });
     expect(await open.one(sent)).toMatchObject({ result: 'again', first: 'accepted' });
-    expect(await open.one(enroll())).toMatchObject({ result: 'accepted', version: 1 });
+    expect(await open.one(enroll())).toMatchObject({ result: 'accepted', version: 2 });
     expect(await open.commit([retry(at(3).seq, t0 + 600), retry(at(5).seq, t0 + 600)])).toEqual([over, over]);
     expect(await open.one(finish(at(3).seq))).toMatchObject({ applied: true });
   });

@@ -10,11 +10,21 @@ const filter = (change: Partial<AuditFilter> = {}): AuditFilter => ({
 const record = (change: Partial<AuditRow>): Omit<AuditRow, 'seq'> => ({
   ...{ at: t0, jobs: 0, caller: 'anna', via: 'gateway', address: '127.0.0.1:5', method: 'DeleteSchedule' },
   ...{ nodeGroup: 'g', target: 'report', oldValue: '', newValue: '{"a":"ä\\"\'"}', reason: '', message: '' },
+  ...{ taskIds: [], runCount: 0 },
   ...change,
 });
 
 /** Records of changes, and revoked tokens. */
 export function audit(fixture: () => StoreFixture): void {
+  it('finds a record by each whole task id, and lists the first five', async () => {
+    const { store } = await OpenStore.of(fixture().connect());
+    const taskIds = ['a', 'b', 'c', 'd', 'e'.repeat(1_000), '订单 #17%'];
+    await store.audit.appendAudit([record({ target: '', taskIds, runCount: 9 })]);
+    const found = async (target: string): Promise<AuditRow[]> => (await store.audit.listAudit(filter({ target }))).rows;
+    expect(await found('订单 #17%')).toMatchObject([{ taskIds: taskIds.slice(0, 5), runCount: 9 }]);
+    expect(await found('订单')).toEqual([]);
+  });
+
   it('keeps records as they are, and lists them by their fields, newest first', async () => {
     const { store } = await OpenStore.of(fixture().connect());
     const rows = [

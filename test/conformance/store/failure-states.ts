@@ -26,6 +26,8 @@ export function failureStates(fixture: () => StoreFixture): void {
     });
     expect(rows.map((row) => row.dismissal)).toEqual([undefined, dismissal]);
     expect((await store.status.findInstance({ id: run.id }))?.dismissal).toEqual(dismissal);
+    await store.dismiss([run.id], undefined);
+    expect((await store.status.findInstance({ id: run.id }))?.dismissal).toBeUndefined();
   });
 
   it('counts and lists the runs in a backoff, and no run that is delayed, sleeps or is due', async () => {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { randomFillSync } from 'node:crypto';
-import { idGenerator, newId } from '../../../shared/ids.ts';
+import { idGenerator, newId, timeOfId } from '../../../shared/ids.ts';
 import { encodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
 import type { Enroll, ScheduleKey, ScheduleRow } from '../../../services/job-tracker/store/schedule-store.ts';
 import { runKey } from '../../../services/job-tracker/store/task-key.ts';
@@ -248,16 +248,22 @@ export function schedules(fixture: () => StoreFixture): void {
     const [guarded, free] = [fireRun(t0 + 1_000), fireRun(t0 + 2_000, { taskKey: runKey('task', false, t0 + 2_000) })];
     const [seq = 0] = await open.made({ sched, version: 1 }, [guarded]);
     await open.one(start(seq));
-    await open.one(alter('delete'));
+    // The schedule after a deleted one has a higher version anyway.
+    const end = async (): Promise<unknown> => {
+      const row = await open.store.readSchedule('group', 'task');
+      const named = { sched: row?.sched ?? 0, version: row?.version ?? 0 };
+      return open.one(fire(named, { from: row?.nextAt, over: true, nextAt: undefined }));
+    };
+    await end();
     const second = (await open.one(enroll())) as { sched: number };
     expect(second).toMatchObject({ result: 'accepted', version: 1 });
     const [freeSeq = 0] = await open.made({ sched: second.sched, version: 1 }, [free]);
     await open.one(start(freeSeq));
-    await open.one(alter('delete'));
+    await end();
     expect(await open.one(enroll())).toMatchObject({ result: 'accepted', version: 2 });
     expect(await open.store.readSchedule('group', 'task')).toMatchObject({ version: 2 });
     await open.one(finish(freeSeq));
-    await open.one(alter('delete'));
+    await end();
     expect(await open.one(enroll())).toMatchObject({ result: 'accepted', version: 1 });
   });
 
@@ -402,7 +408,7 @@ export function schedules(fixture: () => StoreFixture): void {
     expect(await open.store.status.findSchedule('group', 'nothing')).toBeUndefined();
   });
 
-  it('keeps what a schedule was before each change, until it ends', async () => {
+  it('keeps what a schedule was before each change, also through its delete', async () => {
     const open = await opened();
     const define = (text: string, change = {}): Enroll => {
       const next = enroll({ replaceOnExist: true, ...change });
@@ -434,8 +440,39 @@ export function schedules(fixture: () => StoreFixture): void {
     await open.one(alter('delete'));
     await open.store.keepLastRuns(sched, '["b"]');
     expect(await open.store.status.findLastRuns(sched)).toBeUndefined();
-    await open.enrolled(define('b1'));
+    const [deleted] = await kept();
+    expect([deleted, (await kept()).length]).toEqual(['45 49', 30]);
+    const next = await open.enrolled(define('b1'));
+    expect([next.version, (await kept())[0]]).toEqual([46, deleted]);
+    const row = await open.store.readSchedule('group', 'task');
+    await open.one(fire(next, { from: row?.nextAt, over: true, nextAt: undefined }));
     expect(await kept()).toEqual([]);
+  });
+
+  it('lists deleted schedules until their task has another or they are purged', async () => {
+    const open = await opened();
+    const { store } = open;
+    const listed = async (after?: string, limit = 10, group = ''): Promise<string[]> => {
+      const from = after === undefined ? undefined : { nodeGroup: 'group', taskId: after };
+      return (await store.status.listDeletedSchedules(group, from, limit)).map(({ taskId }) => taskId);
+    };
+    for (const taskId of ['b#', 'a', 'c', 'a']) {
+      await open.enrolled(enroll({ taskId }));
+      await open.one(alter('delete', { taskId, at: t0 + 5 }));
+    }
+    await open.enrolled(enroll({ taskId: 'c' }));
+    expect([await listed(), await listed('a'), await listed(undefined, 1)]).toEqual([['a', 'b#'], ['b#'], ['a']]);
+    expect(await listed(undefined, 10, 'other')).toEqual([]);
+    const tasks = ['c', 'never'].map((taskId) => ({ nodeGroup: 'group', taskId }));
+    expect(await store.status.findDeletions(tasks)).toEqual([t0 + 5, 0]);
+    // PostgreSQL purges by the time in the ids.
+    const later = timeOfId(newId()) + 30 * 86_400_000;
+    expect(await store.forgetDeletedSchedules(later)).toBe(0);
+
+    while ((await store.purge(later, 1_000)) > 0);
+    await store.expire?.(later);
+    expect([await listed(), await store.forgetDeletedSchedules(later)]).toEqual([[], 3]);
+    expect(await store.status.listDefinitions('group', 'c')).toMatchObject([{ version: 1, deletedAt: t0 + 5 }]);
   });
 
   it('finds the schedule of a task that ended last, with the last times of its task', async () => {

@@ -94,7 +94,13 @@ it('a forecast counts the fires of all schedules in each step', async () => {
   await fixture.fixture.submit({ task_id: 'thrice', repeat_interval: hourMs, repeat_count: 3 });
   const { store, parts } = fixture.fixture;
   const ask = { node_group: '', node_groups: [], time_from: 0, time_before: 0, step: 0, page_size: 0 };
-  const sources = { calendars: parts.calendars, store, plans: parts.scheduler.plans, clock: parts.clock };
+  const sources = {
+    calendars: parts.calendars,
+    catalog: parts.catalog,
+    store,
+    plans: parts.scheduler.plans,
+    clock: parts.clock,
+  };
   const day = await forecastSchedules(sources, ask);
   expect(day.fires).toHaveLength(24);
   expect(

@@ -1,4 +1,4 @@
-import type { AuditFilter, AuditRow } from '../../../services/job-tracker/store/audit-store.ts';
+import { type AuditFilter, type AuditRow, maxListedTasks } from '../../../services/job-tracker/store/audit-store.ts';
 import { isChosen } from '../../../services/job-tracker/store/group-choice.ts';
 import type { Revocation } from '../../../shared/access/tokens/revocations.ts';
 
@@ -12,7 +12,7 @@ export class MemoryAudit {
     this.#rows.push(...rows.map((row) => ({ ...row, seq: ++this.#last })));
   }
 
-  listAudit({ before = Number.POSITIVE_INFINITY, limit, from, until, nodeGroup, ...texts }: AuditFilter): {
+  listAudit({ before = Number.POSITIVE_INFINITY, limit, from, until, nodeGroup, target, ...texts }: AuditFilter): {
     rows: AuditRow[];
     nextBefore: number | undefined;
   } {
@@ -22,8 +22,10 @@ export class MemoryAudit {
           isChosen(row.nodeGroup, nodeGroup) && row.seq < before && row.at >= from && (until === 0 || row.at < until),
       )
       .filter((row) => Object.entries(texts).every(([name, text]) => text === '' || row[name as 'caller'] === text))
+      .filter((row) => target === '' || row.target === target || row.taskIds.includes(target))
       .toReversed()
-      .slice(0, limit);
+      .slice(0, limit)
+      .map((row) => ({ ...row, taskIds: row.taskIds.slice(0, maxListedTasks) }));
     return { rows, nextBefore: rows.length === limit ? rows.at(-1)?.seq : undefined };
   }
 

@@ -5,7 +5,7 @@ import type { JournalChunk } from '../../../shared/workflow/journal-chunks.ts';
 import { chunksPerPage, type MessageRow } from '../../../services/job-tracker/store/journal-store.ts';
 import { demandsPeriods } from '../../../services/job-tracker/store/placement-rule.ts';
 import { type BackoffCount, beginsBackoff } from '../../../services/job-tracker/store/common/backoff.ts';
-import { isChosen } from '../../../services/job-tracker/store/group-choice.ts';
+import { type GroupChoice, isChosen } from '../../../services/job-tracker/store/group-choice.ts';
 import { partIds } from '../../../shared/workflow/part-id.ts';
 import { decodeJob } from '../../../shared/grpc/codecs/job-codec.ts';
 import type { InstanceState } from '../../../services/job-tracker/store/instance-state.ts';
@@ -17,6 +17,8 @@ import type {
   PastDefinition,
   PastPeriods,
   PastSchedule,
+  DeletedSchedule,
+  ScheduleTask,
   ScheduleKey,
   ScheduleRow,
 } from '../../../services/job-tracker/store/schedule-store.ts';
@@ -38,7 +40,7 @@ import type { KeyHold, KeyRow } from '../../../services/job-tracker/store/key-st
 import { dueOf } from '../../../services/job-tracker/store/waits-for.ts';
 import { hasLimits, keyRow } from './keys.ts';
 import type { MemoryDatabase } from './memory-database.ts';
-import { attemptOf, isBefore, type Row, taskKey } from './rows.ts';
+import { attemptOf, type EndedSchedule, isBefore, type Row, taskKey } from './rows.ts';
 import { type QueuePlace, queueStart, seqAfter } from '../../../shared/grpc/pages.ts';
 
 /** Number of instances that one page of a list scans. */
@@ -406,6 +408,27 @@ export class MemoryStatus implements StatusStore {
         .filter((row) => row.nextAt !== undefined && behind(row, after) > 0)
         .toSorted(behind)
         .slice(0, limit),
+    );
+  }
+
+  listDeletedSchedules(group: GroupChoice, after: ScheduleTask | undefined, limit: number): Promise<DeletedSchedule[]> {
+    const place = ({ nodeGroup, taskId }: ScheduleTask): string => `${nodeGroup}\n${taskId}`;
+    return this.#run('listDeletedSchedules', ({ tables }) =>
+      [...tables.definitions]
+        .flatMap(([key, [last]]) => (tables.schedules.has(key) ? [] : (tables.past.get(last?.id ?? '') ?? [])))
+        .filter((past): past is EndedSchedule => 'endedAt' in past)
+        .map(({ id, nodeGroup, taskId, endedAt, job }) => ({ id, nodeGroup, taskId, endedAt, job }))
+        .filter((each) => isChosen(each.nodeGroup, group) && (after === undefined || place(each) > place(after)))
+        .toSorted((a, b) => (place(a) < place(b) ? -1 : 1))
+        .slice(0, limit),
+    );
+  }
+
+  findDeletions(tasks: readonly ScheduleTask[]): Promise<number[]> {
+    return this.#run('findDeletions', ({ tables }) =>
+      tasks.map(
+        (task) => tables.definitions.get(taskKey(task))?.find(({ deletedAt }) => deletedAt > 0)?.deletedAt ?? 0,
+      ),
     );
   }
 

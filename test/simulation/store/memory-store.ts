@@ -211,9 +211,20 @@ export class MemoryStore implements QueueStore {
     return this.#run('erase', ({ tables }) => ids.forEach((id) => erase(tables, id)));
   }
 
-  dismiss(ids: readonly string[], dismissal: Dismissal): Promise<void> {
+  dismiss(ids: readonly string[], dismissal: Dismissal | undefined): Promise<void> {
     return this.#run('dismiss', ({ tables }) => {
-      for (const row of ids.map((id) => tables.byId.get(id))) if (row?.endedAt) row.dismissal ??= dismissal;
+      for (const row of ids.map((id) => tables.byId.get(id)))
+        if (row?.endedAt) row.dismissal = dismissal && (row.dismissal ?? dismissal);
+    });
+  }
+
+  forgetDeletedSchedules(before: number): Promise<number> {
+    return this.#run('forgetDeletedSchedules', ({ tables }) => {
+      const gone = [...tables.definitions].filter(
+        ([key, [last]]) => last && last.deletedAt < before && !tables.schedules.has(key) && !tables.past.has(last.id),
+      );
+      for (const [key] of gone) tables.definitions.delete(key);
+      return gone.flatMap(([, versions]) => versions).length;
     });
   }
 

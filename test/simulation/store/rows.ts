@@ -71,7 +71,7 @@ export interface Row extends Answered {
   endCause?: EndCause | undefined;
   outcome: AttemptOutcome | undefined;
   kept?: KeptState | undefined;
-  dismissal?: Dismissal;
+  dismissal?: Dismissal | undefined;
   skipsHandlers?: true;
 }
 
@@ -129,7 +129,7 @@ export class Tables {
   readonly lastRuns = new Map<number, string>();
   /** Periods of ended schedules, by task. */
   readonly pastPeriods = new Map<string, PastPeriods & { endedAt: number; mayHaveRuns: boolean }>();
-  /** Earlier definitions of live schedules, newest first. */
+  /** Earlier definitions of live and deleted schedules, newest first. */
   readonly definitions = new Map<string, PastDefinition[]>();
   /** Ended schedules and submissions that never became one, by id. */
   readonly past = new Map<string, Answered | EndedSchedule>();

@@ -38,7 +38,9 @@ export function enroll(tables: Tables, t: Enroll): EnrollOutcome {
   const schedule = tables.schedules.get(taskKey(t));
   const existingId = (oneShot?.line.at(-1) ?? oneShot?.current ?? schedule)?.id;
   if (existingId === undefined) {
-    const row = newSchedule(++tables.lastSched, runsOf(tables, t).some(({ key }) => !isGuarded(key)) ? 2 : 1, t);
+    const [deleted] = tables.definitions.get(taskKey(t)) ?? [];
+    const version = 1 + (deleted?.version ?? Number(runsOf(tables, t).some(({ key }) => !isGuarded(key))));
+    const row = newSchedule(++tables.lastSched, version, t);
     tables.schedules.set(taskKey(t), row);
     return { kind: 'enroll', result: 'accepted', sched: row.sched, version: row.version };
   }
@@ -84,7 +86,7 @@ function keepDefinition(tables: Tables, { id, version, createdAt, job }: StoredS
   const without = (text: string, of: string): string => text.replaceAll(Buffer.from(of).toString('hex'), '');
   if (without(before, id) === without(after, t.id)) return;
   const kept = tables.definitions.get(taskKey(t)) ?? [];
-  tables.definitions.set(taskKey(t), [{ version, id, createdAt, job }, ...kept].slice(0, 30));
+  tables.definitions.set(taskKey(t), [{ version, id, createdAt, job, deletedAt: 0 }, ...kept].slice(0, 30));
 }
 
 function newSchedule(sched: number, version: number, t: Enroll): StoredSchedule {
@@ -238,6 +240,13 @@ function newRun(
   };
 }
 
+function deleteSchedule(tables: Tables, schedule: StoredSchedule, deletedAt: number): void {
+  const { version, id, createdAt, job } = schedule;
+  const kept = tables.definitions.get(taskKey(schedule)) ?? [];
+  retire(tables, schedule, deletedAt);
+  tables.definitions.set(taskKey(schedule), [{ version, id, createdAt, job, deletedAt }, ...kept].slice(0, 30));
+}
+
 function retire(tables: Tables, schedule: StoredSchedule, endedAt: number): void {
   tables.schedules.delete(taskKey(schedule));
   tables.definitions.delete(taskKey(schedule));
@@ -269,7 +278,7 @@ export function alter(tables: Tables, t: Alter): AlterOutcome {
   const by = t.change === 'suspend' || t.change === 'delete' ? t.change : undefined;
   if (by !== undefined && areTooMany(tables, t)) return { ...outcome, result: 'many' };
   const state = t.change === 'suspend' ? 'SUSPENDED' : 'ACTIVE';
-  if (t.change === 'delete') retire(tables, schedule, t.at);
+  if (t.change === 'delete') deleteSchedule(tables, schedule, t.at);
   else
     Object.assign(schedule, {
       state,
@@ -289,7 +298,7 @@ export function alter(tables: Tables, t: Alter): AlterOutcome {
 /** Adds the schedule of the task and all its runs to a cancel by task. */
 export function cancelSchedule(tables: Tables, t: Cancel & { taskId: string }, outcome: CancelOutcome): CancelOutcome {
   const schedule = tables.schedules.get(taskKey(t));
-  if (schedule !== undefined) retire(tables, schedule, t.at);
+  if (schedule !== undefined) deleteSchedule(tables, schedule, t.at);
   const { cancelled, running, left } = stopRuns(tables, { ...t, by: 'cancel' });
   outcome.cancelled.push(...cancelled);
   outcome.cancelling.push(...running);

@@ -190,7 +190,9 @@ type GetInstanceRequest struct {
 	// Returns the run that does the work of the submit with this instance_id or request_id. For an ignored duplicate, that
 	// is the run of the same type that had its task_id. The call also waits up to 2 s for a job that may still be in an
 	// outbox: if instance_id is less than a minute old, or if it has only request_id and a `wait`.
-	FollowSubmit  *bool `protobuf:"varint,12,opt,name=follow_submit,json=followSubmit,proto3,oneof" json:"follow_submit,omitempty"`
+	FollowSubmit *bool `protobuf:"varint,12,opt,name=follow_submit,json=followSubmit,proto3,oneof" json:"follow_submit,omitempty"`
+	// Also returns `retry_of` and `handled_by`.
+	WithLinks     *bool `protobuf:"varint,13,opt,name=with_links,json=withLinks,proto3,oneof" json:"with_links,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -305,6 +307,13 @@ func (x *GetInstanceRequest) GetWithParts() bool {
 func (x *GetInstanceRequest) GetFollowSubmit() bool {
 	if x != nil && x.FollowSubmit != nil {
 		return *x.FollowSubmit
+	}
+	return false
+}
+
+func (x *GetInstanceRequest) GetWithLinks() bool {
+	if x != nil && x.WithLinks != nil {
+		return *x.WithLinks
 	}
 	return false
 }
@@ -2156,7 +2165,7 @@ var File_ltspb_admin_service_proto protoreflect.FileDescriptor
 
 const file_ltspb_admin_service_proto_rawDesc = "" +
 	"\n" +
-	"\x19ltspb/admin_service.proto\x12\x05ltspb\x1a\x14ltspb/instance.proto\x1a\x0fltspb/job.proto\"\xe9\x03\n" +
+	"\x19ltspb/admin_service.proto\x12\x05ltspb\x1a\x14ltspb/instance.proto\x1a\x0fltspb/job.proto\"\x9c\x04\n" +
 	"\x12GetInstanceRequest\x12\x1f\n" +
 	"\vinstance_id\x18\x01 \x01(\tR\n" +
 	"instanceId\x12\x17\n" +
@@ -2176,10 +2185,13 @@ const file_ltspb_admin_service_proto_rawDesc = "" +
 	" \x01(\bH\x00R\x12withScheduleStream\x88\x01\x01\x12\"\n" +
 	"\n" +
 	"with_parts\x18\v \x01(\bH\x01R\twithParts\x88\x01\x01\x12(\n" +
-	"\rfollow_submit\x18\f \x01(\bH\x02R\ffollowSubmit\x88\x01\x01B\x17\n" +
+	"\rfollow_submit\x18\f \x01(\bH\x02R\ffollowSubmit\x88\x01\x01\x12\"\n" +
+	"\n" +
+	"with_links\x18\r \x01(\bH\x03R\twithLinks\x88\x01\x01B\x17\n" +
 	"\x15_with_schedule_streamB\r\n" +
 	"\v_with_partsB\x10\n" +
-	"\x0e_follow_submit\"\x90\x02\n" +
+	"\x0e_follow_submitB\r\n" +
+	"\v_with_links\"\x90\x02\n" +
 	"\x13GetInstanceResponse\x12+\n" +
 	"\binstance\x18\x01 \x01(\v2\x0f.ltspb.InstanceR\binstance\x12$\n" +
 	"\x0eleft_out_parts\x18\x02 \x01(\tR\fleftOutParts\x12:\n" +

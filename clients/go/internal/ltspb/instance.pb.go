@@ -507,8 +507,12 @@ type Instance struct {
 	TypeRules *TypeRules `protobuf:"bytes,31,opt,name=type_rules,json=typeRules,proto3,oneof" json:"type_rules,omitempty"`
 	// True if it is at-most-once because the run that has added it is.
 	InheritsAtMostOnce *bool `protobuf:"varint,32,opt,name=inherits_at_most_once,json=inheritsAtMostOnce,proto3,oneof" json:"inherits_at_most_once,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// Id of the run that this one is the retry of. Only GetInstance with with_links returns it, while that run is stored.
+	RetryOf *string `protobuf:"bytes,40,opt,name=retry_of,json=retryOf,proto3,oneof" json:"retry_of,omitempty"`
+	// Id of the job that handles its failure or cancel. Only GetInstance with with_links returns it.
+	HandledBy     *string `protobuf:"bytes,41,opt,name=handled_by,json=handledBy,proto3,oneof" json:"handled_by,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Instance) Reset() {
@@ -763,6 +767,20 @@ func (x *Instance) GetInheritsAtMostOnce() bool {
 		return *x.InheritsAtMostOnce
 	}
 	return false
+}
+
+func (x *Instance) GetRetryOf() string {
+	if x != nil && x.RetryOf != nil {
+		return *x.RetryOf
+	}
+	return ""
+}
+
+func (x *Instance) GetHandledBy() string {
+	if x != nil && x.HandledBy != nil {
+		return *x.HandledBy
+	}
+	return ""
 }
 
 // A user's decision that a failure needs no repair.
@@ -1110,7 +1128,8 @@ var File_ltspb_instance_proto protoreflect.FileDescriptor
 
 const file_ltspb_instance_proto_rawDesc = "" +
 	"\n" +
-	"\x14ltspb/instance.proto\x12\x05ltspb\x1a\x0fltspb/job.proto\"\xea\t\n" +
+	"\x14ltspb/instance.proto\x12\x05ltspb\x1a\x0fltspb/job.proto\"\xca\n" +
+	"\n" +
 	"\bInstance\x12\x1f\n" +
 	"\vinstance_id\x18\x01 \x01(\tR\n" +
 	"instanceId\x12\x1c\n" +
@@ -1151,13 +1170,18 @@ const file_ltspb_instance_proto_rawDesc = "" +
 	"\tdismissal\x18\x1e \x01(\v2\x10.ltspb.DismissalH\x02R\tdismissal\x88\x01\x01\x124\n" +
 	"\n" +
 	"type_rules\x18\x1f \x01(\v2\x10.ltspb.TypeRulesH\x03R\ttypeRules\x88\x01\x01\x126\n" +
-	"\x15inherits_at_most_once\x18  \x01(\bH\x04R\x12inheritsAtMostOnce\x88\x01\x01B\b\n" +
+	"\x15inherits_at_most_once\x18  \x01(\bH\x04R\x12inheritsAtMostOnce\x88\x01\x01\x12\x1e\n" +
+	"\bretry_of\x18( \x01(\tH\x05R\aretryOf\x88\x01\x01\x12\"\n" +
+	"\n" +
+	"handled_by\x18) \x01(\tH\x06R\thandledBy\x88\x01\x01B\b\n" +
 	"\x06_partsB\x10\n" +
 	"\x0e_failure_stateB\f\n" +
 	"\n" +
 	"_dismissalB\r\n" +
 	"\v_type_rulesB\x18\n" +
-	"\x16_inherits_at_most_once\"?\n" +
+	"\x16_inherits_at_most_onceB\v\n" +
+	"\t_retry_ofB\r\n" +
+	"\v_handled_by\"?\n" +
 	"\tDismissal\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\tR\x02by\x12\x12\n" +

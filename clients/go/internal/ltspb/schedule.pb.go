@@ -133,8 +133,11 @@ type Schedule struct {
 	ManualCount *int64 `protobuf:"varint,18,opt,name=manual_count,json=manualCount,proto3,oneof" json:"manual_count,omitempty"`
 	// Time at which the last of these runs was created, in milliseconds since 1970 UTC.
 	LastManualTime *int64 `protobuf:"varint,19,opt,name=last_manual_time,json=lastManualTime,proto3,oneof" json:"last_manual_time,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Time at which the schedule before this one was deleted, if it was restored or made anew, in milliseconds since 1970
+	// UTC. Earlier runs of the task do not make it `failing`. Only GetSchedule and ListSchedules return it.
+	FormerDeletedAt *int64 `protobuf:"varint,20,opt,name=former_deleted_at,json=formerDeletedAt,proto3,oneof" json:"former_deleted_at,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Schedule) Reset() {
@@ -300,6 +303,13 @@ func (x *Schedule) GetLastManualTime() int64 {
 	return 0
 }
 
+func (x *Schedule) GetFormerDeletedAt() int64 {
+	if x != nil && x.FormerDeletedAt != nil {
+		return *x.FormerDeletedAt
+	}
+	return 0
+}
+
 // The end of a run of a schedule.
 type LastRun struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -386,7 +396,7 @@ var File_ltspb_schedule_proto protoreflect.FileDescriptor
 
 const file_ltspb_schedule_proto_rawDesc = "" +
 	"\n" +
-	"\x14ltspb/schedule.proto\x12\x05ltspb\x1a\x14ltspb/instance.proto\x1a\x0fltspb/job.proto\"\xd1\x05\n" +
+	"\x14ltspb/schedule.proto\x12\x05ltspb\x1a\x14ltspb/instance.proto\x1a\x0fltspb/job.proto\"\x98\x06\n" +
 	"\bSchedule\x12\x1f\n" +
 	"\vschedule_id\x18\x01 \x01(\tR\n" +
 	"scheduleId\x12\x1c\n" +
@@ -412,9 +422,11 @@ const file_ltspb_schedule_proto_rawDesc = "" +
 	"\fopen_periods\x18\x10 \x03(\tR\vopenPeriods\x12!\n" +
 	"\fskipped_time\x18\x11 \x01(\x03R\vskippedTime\x12&\n" +
 	"\fmanual_count\x18\x12 \x01(\x03H\x00R\vmanualCount\x88\x01\x01\x12-\n" +
-	"\x10last_manual_time\x18\x13 \x01(\x03H\x01R\x0elastManualTime\x88\x01\x01B\x0f\n" +
+	"\x10last_manual_time\x18\x13 \x01(\x03H\x01R\x0elastManualTime\x88\x01\x01\x12/\n" +
+	"\x11former_deleted_at\x18\x14 \x01(\x03H\x02R\x0fformerDeletedAt\x88\x01\x01B\x0f\n" +
 	"\r_manual_countB\x13\n" +
-	"\x11_last_manual_time\"\xb0\x01\n" +
+	"\x11_last_manual_timeB\x14\n" +
+	"\x12_former_deleted_at\"\xb0\x01\n" +
 	"\aLastRun\x12\x1f\n" +
 	"\vinstance_id\x18\x01 \x01(\tR\n" +
 	"instanceId\x12%\n" +

@@ -24,6 +24,8 @@ const columns: readonly Column<AuditEntry__Output>[] = [
     'target',
     ({ target, jobs, method }) => target || (jobs === 0 ? '' : counted(jobs, method === 'SubmitJobs' ? 'job' : 'call')),
   ],
+  ['runs', ({ run_count: count }) => (count === 0 ? '' : String(count)), 'rare'],
+  ['tasks', ({ task_ids: tasks }) => tasks.join(', '), 'rareText'],
   ['result', ({ reason }) => reason || 'OK'],
   ['change', ({ new_value: value }) => value, 'rare'],
   ['before', ({ old_value: value }) => value, 'rare'],

@@ -9,7 +9,10 @@ export const exportAuditOptions = {
   },
   call: { schema: text({ max: 64, word: 'rpc' }), description: 'Only calls of this RPC, such as DeleteSchedule.' },
   group: groupsOption,
-  id: { schema: text({ word: 'id' }), description: 'Only changes of this task, instance or node.' },
+  id: {
+    schema: text({ word: 'id' }),
+    description: 'Only changes of this task and its runs, of this instance, or of this node.',
+  },
   from: {
     ...time,
     description: 'Only changes at this time or later: 2026-12-31T23:00:00Z, -12h, now, or milliseconds since 1970.',

@@ -28,6 +28,7 @@ export const getJob: ClientHandler<ValuesOf<typeof runOptions>> = async ({ args,
   const instance = await readInstance(target, {
     ...instanceName(args[0], options),
     with_parts: true,
+    with_links: true,
     follow_submit: true,
   });
   const attempts = await readAttempts(target, instance.instance_id);
@@ -112,7 +113,9 @@ function describe(instance: Instance__Output, durable: DurableState): string {
     ['retries', `${instance.retry_times} of ${instance.type_rules?.max_retry_times ?? job?.max_retry_times ?? 0}`],
     ...ruleEntries(instance),
     ['lost', instance.lost_times === 0 ? '' : instance.lost_times],
+    ['retry of', instance.retry_of ?? ''],
     ['run again as', instance.retried_as],
+    ['handled by', instance.handled_by ?? ''],
     ['trace id', trace === undefined ? '' : traceIdOf(trace)],
     ['worker', instance.task_tracker],
     ['parts', job?.workflow ? '' : partCountText(instance.parts)],

@@ -21,6 +21,7 @@ const columns: readonly Column<Schedule__Output>[] = [
   ['next', (schedule) => formatTime(schedule.next_fire_time) + (summaryOf(schedule).isNextSkipped ? ' (skipped)' : '')],
   ['last', (schedule) => formatTime(summaryOf(schedule).lastAt)],
   ['runs', (schedule) => summaryOf(schedule).runs],
+  ['deleted', ({ ended_at: at }) => (at > 0 ? formatTime(at) : ''), 'rare'],
   ['open periods', ({ open_periods: open }) => open.join(', '), 'rareText'],
   ['title', ({ job }) => job?.title ?? '', 'rareText'],
   ['owner', ({ owner }) => owner, 'rareText'],

@@ -6,7 +6,10 @@ import { coverageOptions } from '../../options/coverage-options.ts';
 
 export const listSchedulesOptions = {
   group: groupsOption,
-  state: { schema: choice(['ACTIVE', 'SUSPENDED']), description: 'Only schedules in this state.' },
+  state: {
+    schema: choice(['ACTIVE', 'SUSPENDED', 'DELETED']),
+    description: 'Only schedules in this state. DELETED lists those that can be restored.',
+  },
   text: {
     schema: text({ max: 1_000 }),
     description: 'Only schedules whose task id, title, description, type or group contains this text, ignoring case.',

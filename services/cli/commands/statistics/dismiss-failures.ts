@@ -32,15 +32,17 @@ export const dismissFailures: ClientHandler<DismissOptions> = async (call) => {
   const run = id
     ? await readInstance(target, { instance_id: id, task_id: '', node_group: options.group ?? '' })
     : undefined;
-  const request = { ...selectionOf(call, run), note: options.note ?? '', dry_run: options.dryRun };
+  const request = { ...selectionOf(call, run), note: options.note ?? '', undo: options.undo, dry_run: options.dryRun };
   if (!options.dryRun) output.surviveClosedOutput();
   const count = await printPages(output, { columns, limit: Infinity, toData: withJobIdentityOnly }, async (place) => {
     const page = await target.call('JobService/DismissFailures', { ...request, page_token: place.page_token });
     return { items: page.instances, next_page_token: page.next_page_token };
   });
-  if (run && count === 0) output.message(`nothing was changed, because the failure is ${failureOf(run) || 'not open'}`);
-  else if (options.dryRun) output.message(`${counted(count, 'open failure')} would be dismissed; none was changed`);
-  else output.message(`${counted(count, 'open failure')} dismissed`);
+  const [before, after] = options.undo ? ['dismissed', 'opened again'] : ['open', 'dismissed'];
+  const failures = counted(count, `${before} failure`);
+  if (run && count === 0)
+    output.message(`nothing was changed, because the failure is ${failureOf(run) || `not ${before}`}`);
+  else output.message(options.dryRun ? `${failures} would be ${after}; none was changed` : `${failures} ${after}`);
   return 'ok';
 };
 

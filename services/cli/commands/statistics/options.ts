@@ -30,6 +30,7 @@ export const dismissFailuresOptions = {
   endedBefore: retryOptions.endedBefore,
   all: { schema: bool(), default: false, description: 'All open failures of the group.' },
   note: noteOption,
+  undo: { schema: bool(), default: false, description: 'Opens dismissed failures again, with their data periods.' },
   dryRun: { schema: bool(), default: false, description: 'Prints the runs, and changes nothing.' },
 } as const;
 

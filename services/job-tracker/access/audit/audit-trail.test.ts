@@ -31,6 +31,7 @@ beforeEach(() => {
       status: { findSchedule: async () => ({ job: encodeJob(job) }) },
     },
     groups: { groups: new Map([['g', { gate: { limits: { maxRunning: 3 } } }]]) },
+    drain: { groupOf: () => '' },
     clock,
     log: silentLogger,
   };

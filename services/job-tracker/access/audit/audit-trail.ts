@@ -9,7 +9,7 @@ import {
 } from '../../../../shared/access/call-records.ts';
 import { callerOf } from '../../../../shared/access/caller.ts';
 import { originOf, requesterOf } from '../../../../shared/access/passed-caller.ts';
-import type { Message } from '../../../../shared/access/rpc-row.ts';
+import type { Message, Rpc } from '../../../../shared/access/rpc-row.ts';
 import { rpcAt } from '../../../../shared/access/rpc-table.ts';
 import type { LtsError } from '../../../../shared/errors/lts-error.ts';
 import type { CallEnd, IncomingCall } from '../../../../shared/grpc/handlers.ts';
@@ -23,6 +23,8 @@ import type { WithStatus } from '../../store/status-store.ts';
 import type { UserStore } from '../../store/user-store.ts';
 import type { RecordedChange } from '../../features/definitions/applied.ts';
 import type { CatalogRequests } from '../../features/definitions/catalog-requests.ts';
+import type { NodeDrain } from '../../cluster/node-drain.ts';
+import { changedRuns, noRuns } from './changed-runs.ts';
 import { unchangedCalls } from './unchanged-calls.ts';
 
 /** The reads that fetch a user's state before a change. */
@@ -43,9 +45,11 @@ async function formerUser(store: FormerUsers, request: Readonly<Record<string, u
 }
 
 export interface AuditDeps {
-  store: WithAudit<'appendAudit'> & WithStatus<'findSchedule' | 'findKeys'> & { users: FormerUsers };
+  store: WithAudit<'appendAudit'> &
+    WithStatus<'findSchedule' | 'findKeys' | 'findInstance' | 'findJobs'> & { users: FormerUsers };
   groups: Pick<OwnedGroups, 'groups'>;
   catalogRequests: Pick<CatalogRequests, 'formerValue' | 'auditedGroup'>;
+  drain: Pick<NodeDrain, 'groupOf'>;
   clock: Clock;
   log: Logger;
 }
@@ -66,17 +70,16 @@ export class AuditTrail {
 
   /** Called before each call is handled. */
   readonly observe = (call: IncomingCall): Promise<CallEnd> | undefined => {
-    const { clock, catalogRequests } = this.#deps;
-    const record = recordOf(call, clock.now());
-    if (record === undefined) return undefined;
+    const { clock, store } = this.#deps;
+    const [rpc, record] = [rpcAt(call.getPath()), recordOf(call, clock.now())];
+    if (rpc === undefined || record === undefined) return undefined;
     const request = call.request as Message;
-    const group = record.method.endsWith('CatalogEntry')
-      ? catalogRequests.auditedGroup(request).catch(() => '')
-      : record.nodeGroup;
-    return Promise.all([this.#oldValue(record, request), group]).then(([oldValue, nodeGroup]) => async (error) => {
-      if (error?.reason === 'NOT_PERMITTED') this.refused(call, error);
-      else if (error !== undefined || !(rpcAt(call.getPath())?.recordsItself || unchangedCalls.has(call)))
-        await this.append([{ ...withOutcome(record, error, clock.now()), nodeGroup, oldValue }]);
+    const before = Promise.all([this.#oldValue(record, request), this.#groupOf(rpc, record, request)]);
+    return before.then(([oldValue, nodeGroup]) => async (error, reply) => {
+      if (error?.reason === 'NOT_PERMITTED') return this.refused(call, error);
+      if (error === undefined && (rpc.recordsItself || unchangedCalls.has(call))) return;
+      const runs = await changedRuns(store, rpc.name, record, reply).catch(() => noRuns);
+      if (runs) await this.append([{ ...withOutcome(record, error, clock.now()), nodeGroup, oldValue, ...runs }]);
     });
   };
 
@@ -131,6 +134,12 @@ export class AuditTrail {
     return this.#writing;
   }
 
+  /** Returns the group of the changed object, also if the request does not name it. */
+  async #groupOf({ scope }: Rpc, { nodeGroup, target }: CallRecord, request: Message): Promise<string> {
+    if (scope === 'entry') return this.#deps.catalogRequests.auditedGroup(request).catch(() => '');
+    return scope === 'node' ? this.#deps.drain.groupOf(target) : nodeGroup;
+  }
+
   /** Reads the value that a change replaces. A failed read does not stop the change. */
   async #oldValue({ method, nodeGroup, target: taskId }: CallRecord, request: Message): Promise<string> {
     const { store, groups } = this.#deps;
@@ -167,7 +176,7 @@ export class AuditTrail {
 /** Fields of a job that the record has anyway. */
 const nameFields = new Set(['task_id', 'node_group', 'instance_id']);
 
-const noRow: Row = { ...blankRecord, oldValue: '' };
+const noRow: Row = { ...blankRecord, ...noRuns, oldValue: '' };
 
 /** Maximum length of a text column. Old and new values have their own limit. */
 const maxTextLength = 1_000;

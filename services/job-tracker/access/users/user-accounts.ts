@@ -50,8 +50,7 @@ export class UserAccounts {
       throw new LtsError('INVALID_ARGUMENT', `there is a person ${name} already; choose another name`);
     if (known === undefined && (password === '' || roles.length === 0))
       throw new LtsError('INVALID_ARGUMENT', `there is no person ${name} yet; give a password and roles`);
-    if (known === undefined && (await this.list()).length >= maxUsers)
-      throw new LtsError('INVALID_ARGUMENT', `there are ${maxUsers.toLocaleString('en-US')} people already`);
+    if (known === undefined) checkRoomFor(name, await this.list());
     const given = [...new Set(roles)].toSorted().join(' ');
     if (known !== undefined && password === '' && (given === '' || given === known.roles)) return known;
     return this.#save(known, name, password, given || (known?.roles ?? ''), '');
@@ -93,6 +92,14 @@ export class UserAccounts {
     await this.#deps.revoked.refresh();
     return user;
   }
+}
+
+function checkRoomFor(name: string, users: readonly UserRow[]): void {
+  if (users.length >= maxUsers)
+    throw new LtsError('INVALID_ARGUMENT', `there are ${maxUsers.toLocaleString('en-US')} people already`);
+  const alike = users.find((user) => user.name.toLowerCase() === name.toLowerCase());
+  if (alike !== undefined)
+    throw new LtsError('INVALID_ARGUMENT', `there is a person ${alike.name} already; choose another name`);
 }
 
 function checkName(name: string): void {

@@ -1,6 +1,6 @@
 /* The rules and limits that workers declare for their job types. */
 import { cancelledSuffix, failedSuffix } from '../../../../shared/definitions/failure.ts';
-import type { TypeRules__Output } from '../../../../shared/grpc/generated/lts/v1/TypeRules.ts';
+import type { TypeRules, TypeRules__Output } from '../../../../shared/grpc/generated/lts/v1/TypeRules.ts';
 import { refuse, texts } from '../../../../shared/job/field-checks.ts';
 import { givenFields } from '../../../../shared/job/given-fields.ts';
 import { jobFields } from '../../../../shared/job/job-fields.ts';
@@ -52,6 +52,17 @@ export function declaredTypesOf(declarations: readonly TypeRules__Output[]): Dec
       ];
     }),
   );
+}
+
+/** Converts the rules and handlers of types to their messages. */
+export function toTypeRules(declared: DeclaredTypes): TypeRules[] {
+  return Array.from(declared, ([type, { rules, hasKey }]) => ({
+    ...(rulesIn(rules) as TypeRules),
+    type,
+    has_key: hasKey,
+    on_failure: rules.handlers?.onFailure !== undefined,
+    on_cancel: rules.handlers?.onCancel === true,
+  }));
 }
 
 function handlersOf(declaration: TypeRules__Output, { max_retry_times, retry_policy }: JobRules): TypeHandlers {

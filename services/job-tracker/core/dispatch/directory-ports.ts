@@ -21,7 +21,7 @@ export interface DirectoryEvents {
 export interface DirectorySettings {
   trackerId(): string;
   storeId(): string;
-  isDrained(nodeId: string): boolean;
+  isDrained(nodeId: string, group: string): boolean;
   graceMs: number;
   pingIntervalMs: number;
 }

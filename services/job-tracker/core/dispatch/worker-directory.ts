@@ -161,7 +161,7 @@ export class WorkerDirectory {
   drainedChanged(): void {
     for (const worker of this.#byIncarnation.values()) {
       const before = worker.drained;
-      worker.drained = this.#settings.isDrained(worker.identity.nodeId);
+      worker.drained = this.#settings.isDrained(worker.identity.nodeId, worker.group);
       if (worker.drained && !before) worker.recall();
       // Jobs that wait for a drained node may now run elsewhere.
       if (before !== worker.drained) this.#events.slotsChanged(worker.group);
@@ -443,7 +443,7 @@ export class WorkerDirectory {
 
   #add(identity: WorkerIdentity, group: string): Worker {
     const worker = new Worker(identity, group, this.#clock.now());
-    worker.drained = this.#settings.isDrained(identity.nodeId);
+    worker.drained = this.#settings.isDrained(identity.nodeId, group);
     this.#byIncarnation.set(identity.incarnation, worker);
     this.ofGroup(group).add(worker);
     return worker;

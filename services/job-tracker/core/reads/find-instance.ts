@@ -25,6 +25,7 @@ import { runPages } from '../../store/find-runs.ts';
 import { liveStates } from '../../../../shared/job/run-states.ts';
 import type { RunSource } from '../../../../shared/grpc/watch-run.ts';
 import { pageSize } from '../../../../shared/grpc/pages.ts';
+import { linksOf } from './run-links.ts';
 
 /** The name of an instance in a request: its id, or a task whose newest instance is meant. */
 export type Target = Pick<GetInstanceRequest__Output, 'instance_id' | 'task_id' | 'node_group'>;
@@ -76,10 +77,11 @@ export async function getInstance(deps: WaitDeps, request: GetInstanceRequest__O
     };
   const steps = request.with_steps && (await stepCountsOf(store, row));
   const parts = request.with_parts && (await partCountsOf(store, groups, row.id));
+  const links = request.with_links && (await linksOf(store, row));
   const execution = request.ended_wait > 0 ? groups.executions.get(row.id) : undefined;
   const leftOut = execution && (await leftOutAtWait(store, execution, request.ended_wait));
   return {
-    instance: { ...instance, ...steps, ...(parts && { parts }), retried_as: rerun?.id ?? '' },
+    instance: { ...instance, ...steps, ...links, ...(parts && { parts }), retried_as: rerun?.id ?? '' },
     ...(request.with_schedule_stream && (await scheduleStreamOf(store, row))),
     ...(leftOut && { left_out_parts: leftOut.message, left_out_cause: leftOut.endCause ?? 'END_CAUSE_ORDINARY' }),
   };

@@ -18,6 +18,7 @@ describe('the retention', () => {
       ...(expires && {
         expire: async (before: number, waitMs?: number) => void asked.push(`expire ${before} ${waitMs}`),
       }),
+      forgetDeletedSchedules: async () => 0,
       audit: { forgetAudit: async () => 0 },
       status: { size: async () => 990, oldestArrival: async () => 0 },
     };
@@ -47,6 +48,7 @@ describe('the retention', () => {
       store: {
         purge: async () => (asked.push('purge'), 0),
         shrink: async () => shrunk--,
+        forgetDeletedSchedules: async () => 0,
         audit: { forgetAudit: async () => 0 },
         status: { size: async () => 0, oldestArrival: async () => now - hourMs },
       },

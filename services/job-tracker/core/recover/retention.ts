@@ -27,7 +27,7 @@ const minKeptMs = 60_000;
 const maxAuditRecords = 1_000_000;
 
 export interface RetentionOptions {
-  store: Pick<QueueStore, 'purge' | 'expire' | 'shrink'> &
+  store: Pick<QueueStore, 'purge' | 'expire' | 'shrink' | 'forgetDeletedSchedules'> &
     WithStatus<'size' | 'oldestArrival'> &
     WithAudit<'forgetAudit'>;
   /** Records the last runs of schedules, before the retention deletes them. */
@@ -92,6 +92,7 @@ export class Retention {
     for (let gone = purgeAtOnce; gone >= purgeAtOnce && mayPurge();)
       gone = await store.purge(clock.now() - ageMs, purgeAtOnce, waitMs, retentionMs);
     if (mayPurge()) await store.expire?.(clock.now() - retentionMs, waitMs, retentionMs);
+    for (let gone = 1; gone > 0 && mayPurge();) gone = await store.forgetDeletedSchedules(clock.now() - retentionMs);
     for (let gone = 1; gone > 0 && mayPurge();)
       gone = await store.audit.forgetAudit(clock.now() - auditMs, maxAuditRecords);
   }

@@ -8,7 +8,7 @@ import {
 import type { LtsError } from '../../../../shared/errors/lts-error.ts';
 import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
 import { errorOf } from '../../../../shared/grpc/submit-refusal.ts';
-import { derivedId } from '../../../../shared/ids.ts';
+import { handlerIdOf } from '../../store/handler-id.ts';
 import { type RuleFields, rulesIn } from '../../../../shared/job/rules/run-rules.ts';
 import type { JobRules } from '../../../../shared/job/rules/type-rules.ts';
 import type { Admission } from '../../core/admit/admission.ts';
@@ -44,11 +44,6 @@ export function retriesOf({ handlers }: InstanceRow): JobRules {
 
 /** Maximum length of the message. */
 const maxMessageLength = 8_000;
-
-/** Returns the id of the job that handles the end of a run. */
-export function handlerIdOf({ id, endedAt }: Pick<InstanceRow, 'id' | 'endedAt'>): string {
-  return derivedId(`failure of ${id}`, endedAt);
-}
 
 /** Whether the row of a run calls for its cancel handler. Only its attempts say for sure that it has begun. */
 export function wantsCleanUp({ state, handlers, attempts, skipsHandlers }: InstanceRow): boolean {

@@ -24,13 +24,13 @@ import { outermostIfHandled } from './handled-runs.ts';
 import {
   admitHandler,
   type Handler,
-  handlerIdOf,
   type HandlerJobDeps,
   isCancelled,
   retriesOf,
   wantsCleanUp,
   wantsFailureHandler,
 } from './handler-job.ts';
+import { handlerIdOf } from '../../store/handler-id.ts';
 
 export interface OwedHandlerDeps extends HandlerJobDeps {
   store: HandlerJobDeps['store'] & WithStatus<'listInstances' | 'listLive' | 'listAttempts' | 'listByIds' | 'findJobs'>;

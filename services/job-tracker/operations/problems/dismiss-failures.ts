@@ -11,7 +11,7 @@ import { toInstance } from '../../core/reads/instance-views.ts';
 import { FailureStates } from '../../core/reads/repairs/failure-states.ts';
 import type { Searches } from '../../core/reads/searches.ts';
 import type { InstanceRow } from '../../store/status-store.ts';
-import { type DismissDeps, dismissalOf, dismissPeriodsOfRuns } from './period-requests.ts';
+import { type DismissDeps, dismissalOf, dismissPeriodsOfRuns, reopenPeriods } from './period-requests.ts';
 
 export type DismissFailuresDeps = DismissDeps & { searches: Searches };
 
@@ -28,29 +28,34 @@ export async function dismissFailures(
   const { store, groups, ownership, clock } = deps;
   const { node_group: nodeGroup, dry_run: isDryRun } = request;
   check(request);
-  const dismissal = dismissalOf(caller, request.note, clock);
+  const dismissal = request.undo ? undefined : dismissalOf(caller, request.note, clock);
   ownership.require(nodeGroup);
   const { rows, nextBefore } = await (request.instance_id === ''
     ? matchingRuns(deps, request)
     : namedRun(deps, request));
   if (!isDryRun && rows.length > 0) {
-    // The periods go first: if the call is cut off, its repetition still finds the runs open.
-    await dismissPeriodsOfRuns(deps, nodeGroup, rows, dismissal);
+    // The periods go first: if the call is cut off, its repetition still finds the runs.
+    await (dismissal ? dismissPeriodsOfRuns(deps, nodeGroup, rows, dismissal) : reopenPeriods(deps, nodeGroup, rows));
     await store.dismiss(
       rows.map(({ id }) => id),
       dismissal,
     );
   }
-  const change = isDryRun ? {} : ({ failure_state: 'FAILURE_STATE_DISMISSED', dismissal } as const);
+  const change = isDryRun
+    ? {}
+    : dismissal
+      ? ({ failure_state: 'FAILURE_STATE_DISMISSED', dismissal } as const)
+      : ({ failure_state: 'FAILURE_STATE_OPEN' } as const);
   return {
     instances: rows.map((row) => ({ ...toInstance({ ...row, job: undefined }, groups), ...change })),
     next_page_token: String(nextBefore ?? ''),
   };
 }
 
-async function namedRun({ store }: DismissDeps, { instance_id: id, node_group: group }: Request): Promise<Page> {
+async function namedRun({ store }: DismissDeps, { instance_id: id, node_group: group, undo }: Request): Promise<Page> {
   const row = await store.status.findInstance({ id });
   if (row?.nodeGroup !== group) throw new LtsError('INSTANCE_NOT_FOUND', `group ${group} has no instance ${id}`);
+  if (undo) return { rows: await dismissedAmong(store, [row]) };
   if (!hasFailed(row))
     throw new LtsError('NOT_CHANGEABLE', `run ${id} is ${row.state}; only a run that has failed can be dismissed`);
   const run = await outermostRunOf(store, row);
@@ -75,7 +80,14 @@ async function matchingRuns({ store, searches }: DismissFailuresDeps, request: R
   };
   const { rows, nextBefore } = await searches.run(() => store.status.listInstances(filter));
   const matching = rows.filter((row) => request.cause === '' || causeOf(row) === request.cause);
-  return { rows: await openAmong(store, matching), nextBefore };
+  return { rows: await (request.undo ? dismissedAmong : openAmong)(store, matching), nextBefore };
+}
+
+/** Returns the runs and parts whose dismissal still counts, which it does not after a repair. */
+async function dismissedAmong(store: DismissDeps['store'], rows: readonly InstanceRow[]): Promise<InstanceRow[]> {
+  const dismissed = rows.filter(({ dismissal }) => dismissal !== undefined);
+  const failures = await new FailureStates(store).add(dismissed);
+  return dismissed.filter((row) => failures.stateOf(row) === 'DISMISSED');
 }
 
 /** Returns the failed runs and parts whose failure is open, except the parts that fail with a run among them. */

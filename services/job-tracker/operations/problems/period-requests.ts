@@ -12,13 +12,13 @@ import type { RepairStore } from '../../core/reads/repairs/failure-states.ts';
 import { type RunWithPeriod, withListedPeriods } from '../../core/reads/repairs/listed-periods.ts';
 import { runPages } from '../../store/find-runs.ts';
 import type { QueueStore } from '../../store/queue-store.ts';
-import type { Dismissal, InstanceRow } from '../../store/status-store.ts';
+import type { Dismissal, InstanceRow, WithStatus } from '../../store/status-store.ts';
 import { endsReports } from './documents.ts';
-import { countOf, isOfTask, mayOpenPeriod, type OpenPeriods, withoutDismissed } from './open-periods.ts';
+import { countOf, isOfTask, mayOpenPeriod, type OpenPeriods, openPeriods, withoutDismissed } from './open-periods.ts';
 import type { ProblemWatch } from './problem-watch.ts';
 
 export interface DismissDeps {
-  store: RepairStore & Pick<QueueStore, 'dismiss'>;
+  store: RepairStore & WithStatus<'findSchedule'> & Pick<QueueStore, 'dismiss'>;
   catalog: Catalog;
   problems: Pick<ProblemWatch, 'refresh'>;
   ownership: Pick<Ownership, 'require'>;
@@ -76,6 +76,31 @@ export async function dismissPeriodsOfRuns(
   if (runs.length > 0) await closePeriods(deps, nodeGroup, rangesOf, dismissal, new Set(rows.map(({ id }) => id)));
 }
 
+/** Opens the periods of these dismissed runs of one group again. Throws NOT_OWNER. */
+export async function reopenPeriods(
+  { catalog, problems, ownership, groups, store, clock }: DismissDeps,
+  nodeGroup: string,
+  rows: readonly InstanceRow[],
+): Promise<void> {
+  const runs = (await withListedPeriods(store, rows)).filter(mayOpenPeriod).toReversed();
+  if (runs.length === 0) return;
+  const partition = ownership.require(nodeGroup);
+  await problems.refresh();
+  for (let tries = 0; tries < maxTries; tries++) {
+    const stored = await catalog.find(endsReports, String(partition));
+    if (stored === undefined) return;
+    const periods = [...(stored.value.periods ?? [])];
+    for (const run of runs) await openPeriods(store, periods, { ...run, dismissal: undefined }, clock.now());
+    const owned = groups.partitions.get(ownership.require(nodeGroup));
+    if (await catalog.put(endsReports, String(partition), { ...stored.value, periods }, stored, owned)) return;
+  }
+  throw keepChanging(nodeGroup);
+}
+
+function keepChanging(nodeGroup: string): LtsError {
+  return new LtsError('VERSION_CONFLICT', `the open periods of group ${nodeGroup} keep changing; call again`);
+}
+
 /**
  * Closes periods, and dismisses all their failed runs, so that a period and its failure have one state. The runs go first:
  * if the call is cut off, its repetition still finds the periods open.
@@ -101,7 +126,7 @@ async function closePeriods(
     for (const record of before) await dismissRunsOfPeriods(store, record, rangesOf(record), dismissal, leftOpen);
     if (await catalog.put(endsReports, partition, { ...stored.value, periods }, stored, owned)) return count;
   }
-  throw new LtsError('VERSION_CONFLICT', `the open periods of group ${nodeGroup} keep changing; call again`);
+  throw keepChanging(nodeGroup);
 }
 
 async function dismissRunsOfPeriods(

@@ -42,16 +42,27 @@ export function toRecords(entries: readonly AuditEntry__Output[], gateway: strin
       `an entry has at ${wrong.at} and jobs ${wrong.jobs}; use whole numbers from 0`,
     );
   return entries.map(
-    ({ node_group: nodeGroup, old_value: oldValue, new_value: newValue, gateway: _gateway, ...entry }) => ({
+    ({
+      node_group: nodeGroup,
+      old_value: oldValue,
+      new_value: newValue,
+      gateway: _gateway,
+      task_ids: _tasks,
+      run_count: _count,
+      ...entry
+    }) => ({
       ...entry,
       nodeGroup,
       oldValue,
       newValue,
       via: gateway,
+      taskIds: [],
+      runCount: 0,
     }),
   );
 }
 
-function toEntry({ seq: _seq, via, nodeGroup, oldValue, newValue, ...row }: AuditRow): AuditEntry {
-  return { ...row, gateway: via, node_group: nodeGroup, old_value: oldValue, new_value: newValue };
+function toEntry({ seq: _seq, via, nodeGroup, oldValue, newValue, taskIds, runCount, ...row }: AuditRow): AuditEntry {
+  const runs = { task_ids: [...taskIds], run_count: runCount };
+  return { ...row, ...runs, gateway: via, node_group: nodeGroup, old_value: oldValue, new_value: newValue };
 }

@@ -6,6 +6,7 @@ import type { Ownership } from '../../core/ownership/ownership.ts';
 import type { OwnedGroups } from '../../core/queue/owned-groups.ts';
 import type { WithStatus } from '../../store/status-store.ts';
 import { toQueue } from '../../core/reads/instance-views.ts';
+import { toTypeRules } from '../../core/dispatch/declared-types.ts';
 
 export interface QueueDeps {
   store: WithStatus<'countFeedback' | 'countBackoffs'>;
@@ -37,6 +38,7 @@ export async function listQueues(
       feedback.find((row) => row.submitNodeGroup === name),
       unclaimed.all().find((each) => each.submitNodeGroup === name)?.since,
     ),
+    ...(node_group !== '' && { declared_rules: toTypeRules(directory.ofGroup(name).declared) }),
     ...(backoffs.has(name) && { in_backoff: backoffs.get(name) ?? 0 }),
   }));
 }

@@ -8,6 +8,7 @@ export const accessTables: readonly CopiedTable[] = [
     columns: [
       ['at', 'bigint'],
       ['jobs', 'bigint'],
+      ['run_count', 'bigint'],
       ...(
         [
           'caller',
@@ -20,10 +21,11 @@ export const accessTables: readonly CopiedTable[] = [
           'new_value',
           'reason',
           'message',
+          'task_ids',
         ] as const
       ).map((name) => [name, 'text'] as const),
     ],
-    select: `SELECT at, jobs, caller, via, address, method, node_group, target, old_value, new_value, reason, message FROM audit ORDER BY seq`,
+    select: `SELECT at, jobs, run_count, caller, via, address, method, node_group, target, old_value, new_value, reason, message, task_ids FROM audit ORDER BY seq`,
   },
   {
     name: 'revoked',

@@ -324,8 +324,9 @@ export const copiedTables: readonly CopiedTable[] = [
       ['id', 'uuid'],
       ['created_at', 'bigint'],
       ['job', 'bytea'],
+      ['deleted_at', 'bigint'],
     ],
-    select: 'SELECT group_id, task_id, version, uuid(id), created_at, job FROM schedule_version',
+    select: 'SELECT group_id, task_id, version, uuid(id), created_at, job, deleted_at FROM schedule_version',
   },
   {
     name: 'past_periods',

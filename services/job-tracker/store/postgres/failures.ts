@@ -9,9 +9,14 @@ import { sqlCodes } from './sql-codes.ts';
 /** Whether the row `l` of `live` is in a backoff. This is the condition of the index `live_backoff`. */
 export const isInBackoff = `l.in_backoff AND l.state = ${sqlCodes.WAITING} AND l.due_at < ${heldUntil}`;
 
-export async function dismiss(run: RunStatement, ids: readonly string[], dismissal: Dismissal): Promise<void> {
-  const text = 'UPDATE lts.ended SET dismissal = $2 WHERE id = ANY ($1::uuid[]) AND dismissal IS NULL';
-  await run(text, [ids, JSON.stringify(dismissal)]);
+export async function dismiss(
+  run: RunStatement,
+  ids: readonly string[],
+  dismissal: Dismissal | undefined,
+): Promise<void> {
+  const text =
+    'UPDATE lts.ended SET dismissal = $2 WHERE id = ANY ($1::uuid[]) AND (dismissal IS NULL OR $2::text IS NULL)';
+  await run(text, [ids, JSON.stringify(dismissal) ?? null]);
 }
 
 const countSql = `SELECT g.name AS "nodeGroup", b.runs

@@ -48,7 +48,7 @@ const frozen: Record<string, string> = {
   '0042_log_tail.sql': '62278b6d44022433c9db04588e30e88cade4675d4a412c6f459eb1a95a6555f8',
   '0043_failures.sql': 'ad3b7086a07cc3765c9b4efc503ee9065ec5d52a591af0905ac120b807dbc425',
   '0044_manual_runs.sql': '400e33a51c54335256a2fe55e50b2de6cd078cd144cbc06ce4b28f9bbc772c28',
-  '0045_release_0_26.sql': 'fbb4ac4ba3ad8e11c58a8d3a21237ab307790ae45afbf828147ac65e2bfc7300',
+  '0045_release_0_26.sql': 'd65e303411783a577c90fa5d0dc89a4f4e6fe53254e9514f659b4ac5291f0b6b',
 };
 
 describe('the migrations of PostgreSQL', () => {

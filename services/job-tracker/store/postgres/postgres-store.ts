@@ -79,6 +79,7 @@ import {
   readSchedule,
   readSchedules,
 } from './reads/schedule-reads.ts';
+import { findDeletions, forgetDeletedSchedules, listDeletedSchedules } from './deleted-schedules.ts';
 import { countBackoffs, dismiss } from './failures.ts';
 import { erase, findOwed, listDuplicates } from './retention/erase.ts';
 import { withStoredTaskIds } from '../stored-task-ids.ts';
@@ -158,6 +159,8 @@ class PostgresStore implements QueueStore {
     ...bindAll(this.#read, {
       listSchedules,
       listNextSchedules,
+      listDeletedSchedules,
+      findDeletions,
       listDefinitions,
       findLastRuns,
       findPastPeriods,
@@ -191,6 +194,7 @@ class PostgresStore implements QueueStore {
   readonly resendFeedback = resendFeedback.bind(undefined, this.#background);
   readonly erase = erase.bind(undefined, this.#background);
   readonly dismiss = dismiss.bind(undefined, this.#background);
+  readonly forgetDeletedSchedules = forgetDeletedSchedules.bind(undefined, this.#background);
   readonly keepLastRuns = keepLastRuns.bind(undefined, this.#background);
   readonly changePastPeriods = changePastPeriods.bind(undefined, this.#background);
 

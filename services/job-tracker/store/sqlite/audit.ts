@@ -1,20 +1,21 @@
 import type { Database } from 'better-sqlite3';
 import type { Revocation } from '../../../../shared/access/tokens/revocations.ts';
 import { type AuditFilter, maxAuditScan, type AuditRow, auditStep } from '../audit-store.ts';
+import { type AuditData, listedTasksColumn, tasksText, toAuditRow } from '../common/audit-tasks.ts';
 import { hasChosen, patternsOf } from './reads/chosen-groups.ts';
 import type { BackgroundWork } from './background-writes.ts';
 import type { Writer } from './threads/writer.ts';
 
 const columns = `at, jobs, caller, via, address, method, node_group AS nodeGroup, target, old_value AS oldValue, new_value AS newValue,
-  reason, message`;
-const addText = `INSERT INTO audit (at, jobs, caller, via, address, method, node_group, target, old_value, new_value, reason, message)
-  VALUES (@at, @jobs, @caller, @via, @address, @method, @nodeGroup, @target, @oldValue, @newValue, @reason, @message)`;
+  reason, message, run_count AS "runCount", ${listedTasksColumn}`;
+const addText = `INSERT INTO audit (at, jobs, caller, via, address, method, node_group, target, old_value, new_value, reason, message, run_count, task_ids)
+  VALUES (@at, @jobs, @caller, @via, @address, @method, @nodeGroup, @target, @oldValue, @newValue, @reason, @message, @runCount, @taskIds)`;
 
 export function* appendAudit(writer: Writer, rows: readonly Omit<AuditRow, 'seq'>[]): BackgroundWork<void> {
   for (let from = 0; from < rows.length; from += auditStep) {
     writer.transact(({ db }) => {
       const add = db.prepare(addText);
-      for (const row of rows.slice(from, from + auditStep)) add.run(row);
+      for (const row of rows.slice(from, from + auditStep)) add.run({ ...row, taskIds: tasksText(row.taskIds) });
     });
     yield;
   }
@@ -43,13 +44,14 @@ export function listAudit(
     .pluck()
     .get(before, maxAuditScan - 1);
   const rows = db
-    .prepare<[object], AuditRow>(
+    .prepare<[object], AuditData>(
       `SELECT seq, ${columns} FROM audit WHERE seq < @before AND seq >= @first AND (@caller = '' OR caller = @caller)
-         AND (@method = '' OR method = @method) AND ${hasChosen('node_group')} AND (@target = '' OR target = @target)
+         AND (@method = '' OR method = @method) AND ${hasChosen('node_group')}
+         AND (@target = '' OR target = @target OR instr(task_ids, char(10) || @target || char(10)) > 0)
          AND at >= @from AND (@until = 0 OR at < @until) ORDER BY seq DESC LIMIT @limit`,
     )
     .all({ ...filter, groups: patternsOf(filter.nodeGroup), before, first: first ?? 0 });
-  return { rows, nextBefore: rows.length === filter.limit ? rows.at(-1)?.seq : first };
+  return { rows: rows.map(toAuditRow), nextBefore: rows.length === filter.limit ? rows.at(-1)?.seq : first };
 }
 
 export function listRevocations(db: Database): Revocation[] {

@@ -6,12 +6,16 @@ import type { BackgroundWork } from './background-writes.ts';
 import { statement } from './statement.ts';
 import type { Writer } from './threads/writer.ts';
 
-const dismissSql = `UPDATE ended SET dismissal = ? WHERE dismissal IS NULL
-  AND seq IN (SELECT i.seq FROM json_each(?) v CROSS JOIN instance i ON i.id = unhex(v.value, '-'))`;
+const dismissSql = `UPDATE ended SET dismissal = @dismissal WHERE (dismissal IS NULL OR @dismissal IS NULL)
+  AND seq IN (SELECT i.seq FROM json_each(@ids) v CROSS JOIN instance i ON i.id = unhex(v.value, '-'))`;
 
-export function* dismiss(writer: Writer, ids: readonly string[], dismissal: Dismissal): BackgroundWork<void> {
+export function* dismiss(
+  writer: Writer,
+  ids: readonly string[],
+  dismissal: Dismissal | undefined,
+): BackgroundWork<void> {
   writer.transact(({ db }) =>
-    statement<[string, string]>(db, dismissSql).run(JSON.stringify(dismissal), JSON.stringify(ids)),
+    statement<[object]>(db, dismissSql).run({ dismissal: JSON.stringify(dismissal) ?? null, ids: JSON.stringify(ids) }),
   );
   yield;
 }

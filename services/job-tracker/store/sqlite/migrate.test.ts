@@ -45,7 +45,7 @@ const frozen: Record<string, string> = {
   '0035_log_tail.sql': '86bd235a37af759ac0ea76122c88acc87a078f4ead5277ad5ccf52022c32fd85',
   '0036_failures.sql': '4a8fbe346c6b5209c8f6438fd576929b07ac77791f4291cb92be5fdc9e2532a1',
   '0037_manual_runs.sql': '6e3ca35de5499e7dbd1b0b6ecc26aa0c8f0e8adaa83c6b02fc3e56820175091a',
-  '0038_release_0_26.sql': '86da575e2dde3eff8b10629c7491760666e3750d91a8afe832b7589cf334a603',
+  '0038_release_0_26.sql': '2f9b0b176cab38eddc5871d03c2d3a99dbbd72ed6a2d6fb977338ea2f3a51c04',
 };
 
 describe('the migrations', () => {

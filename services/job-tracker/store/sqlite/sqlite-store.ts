@@ -115,6 +115,7 @@ class SqliteStore implements QueueStore {
   readonly indexArrivals = this.#writes.indexArrivals;
   readonly erase = this.#writes.erase;
   readonly dismiss = this.#writes.dismiss;
+  readonly forgetDeletedSchedules = this.#writes.forgetDeletedSchedules;
   readonly shrink = this.#writes.shrink;
   readonly readUnguardedRuns = this.#writes.readUnguardedRuns;
   readonly owners = this.#reads.owners;

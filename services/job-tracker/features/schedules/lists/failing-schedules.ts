@@ -8,7 +8,7 @@ import { failedStates } from '../../../core/reads/failure-cause.ts';
 import { partSchedules } from './part-schedules.ts';
 import { stepCountsOf } from '../../../core/reads/step-counts.ts';
 
-type Store = WithStatus<'listInstances' | 'findSchedule' | 'findInstance' | 'findJobs' | 'listByIds'>;
+type Store = WithStatus<'listInstances' | 'findSchedule' | 'findInstance' | 'findJobs' | 'listByIds' | 'findDeletions'>;
 
 /** Maximum pages of a thousand failed runs that are read, and of runs in which one success is searched. */
 const [maxFailurePages, maxSuccessPages] = [30, 20];
@@ -18,7 +18,7 @@ const overcome = lruCache<string, true>(50_000);
 
 /**
  * Returns the schedules whose task has not succeeded since its newest failed run, or only with a failed step. They are
- * without their jobs, in any order.
+ * without their jobs, in any order. The runs of a deleted schedule do not count for the next one of its task.
  *
  * @param withOpenPeriods groups and tasks, with a space between them, that are failing whatever their last run
  */
@@ -40,7 +40,9 @@ export async function failingSchedules(
     if (++pages === maxFailurePages) break;
   }
   const failing = new Map<string, ScheduleRow>();
-  for (const run of newest.values()) {
+  const failed = [...newest.values()];
+  const deletions = await store.status.findDeletions(failed.map(({ nodeGroup, taskId }) => ({ nodeGroup, taskId })));
+  for (const run of failed.filter(({ createdAt }, at) => createdAt > (deletions[at] ?? 0))) {
     const schedule = overcome.has(run.id) ? undefined : await store.status.findSchedule(run.nodeGroup, run.taskId);
     if (schedule === undefined) continue;
     // The run of a failed part may still go on, and then the one before it counts.

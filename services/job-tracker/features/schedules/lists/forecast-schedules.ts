@@ -11,6 +11,7 @@ import type { ScheduleRow } from '../../../store/schedule-store.ts';
 import type { Calendars } from '../calendars/calendars.ts';
 import type { PlanCache } from '../firing/plan-cache.ts';
 import { RanTimes } from '../firing/ran-times.ts';
+import { skippedTimeOf, type SkipSource } from '../firing/skipped-times.ts';
 import type { WithStatus } from '../../../store/status-store.ts';
 import { chosenGroups } from '../../../core/reads/chosen-groups.ts';
 import { namespaceOf } from '../../../../../shared/namespace/names.ts';
@@ -30,6 +31,7 @@ interface ForecastDeps {
   store: WithStatus<'listSchedules'>;
   plans: PlanCache;
   calendars: Calendars;
+  catalog: SkipSource;
   clock: Clock;
 }
 
@@ -48,7 +50,7 @@ interface Fires {
 
 /** Forecasts which schedules will fire how often. */
 export async function forecastSchedules(
-  { store, plans, calendars, clock }: ForecastDeps,
+  { store, plans, calendars, catalog, clock }: ForecastDeps,
   request: ForecastSchedulesRequest__Output,
 ): Promise<ForecastSchedulesResponse> {
   const steps = stepsOf(request, clock.now());
@@ -66,7 +68,7 @@ export async function forecastSchedules(
     await calendars.refreshFor(rows);
     for (const row of rows) {
       await giveWay();
-      const of = forecaster.of(row);
+      const of = forecaster.of(row, skippedTimeOf(catalog, row.nodeGroup, row.taskId));
       if (of === undefined) continue;
       of.fires.forEach((each, i) => (fires[i] = (fires[i] ?? 0) + each));
       found.push(of);
@@ -130,20 +132,25 @@ class Forecaster {
   }
 
   /** Returns the fires of a schedule, or undefined if it has no known one in the time range. */
-  of(row: ScheduleRow): Fires | undefined {
+  of(row: ScheduleRow, skippedAt: number | undefined): Fires | undefined {
     const { plan, timetable: candidates } = this.#plans.of(row);
     const { nextAt } = row;
     const { from, until } = this.#steps;
     if (nextAt === undefined || nextAt >= until || (plan.times.kind === 'repeat' && plan.times.fixedDelay))
       return undefined;
     const timetable = plan.calendar || row.periods ? this.#calendars.shownTimetable(row, plan, until) : candidates;
-    if (plan.count < 0 && row.ran === undefined && row.periods === undefined && !isSpreadPlan(plan)) {
+    const skips = skippedAt === nextAt;
+    if (!skips && plan.count < 0 && row.ran === undefined && row.periods === undefined && !isSpreadPlan(plan)) {
       const shared = this.#shared(plan, timetable, namespaceOf(row.nodeGroup));
       if (shared !== undefined && nextAt <= shared.firstAt) return { row, ...shared };
     }
     const ran = new RanTimes(row);
     const times = { next: (at: number) => ran.next(timetable, at) };
-    const made = this.#compute(times, Math.max(nextAt, from), plan.count < 0 ? Infinity : plan.count - row.fires);
+    const made = this.#compute(
+      times,
+      Math.max(skips ? nextAt + 1 : nextAt, from),
+      plan.count < 0 ? Infinity : plan.count - row.fires,
+    );
     return made && { row, ...made };
   }
 

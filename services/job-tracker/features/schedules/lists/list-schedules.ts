@@ -17,7 +17,14 @@ import { listed, withJobs } from '../../../core/reads/with-jobs.ts';
 import { pageSize } from '../../../../../shared/grpc/pages.ts';
 
 type Store = WithStatus<
-  'listSchedules' | 'listNextSchedules' | 'findSchedule' | 'listInstances' | 'findInstance' | 'findJobs' | 'listByIds'
+  | 'listSchedules'
+  | 'listNextSchedules'
+  | 'findSchedule'
+  | 'listInstances'
+  | 'findInstance'
+  | 'findJobs'
+  | 'listByIds'
+  | 'findDeletions'
 >;
 
 /** Delay from which a fire is overdue. */

@@ -23,13 +23,14 @@ export async function listVersions(
     store.status.listDefinitions(nodeGroup, taskId),
     callersOf(store, nodeGroup, taskId),
   ]);
-  if (now?.job === undefined)
-    throw new LtsError('NOT_FOUND', `group ${nodeGroup} has no live schedule ${taskId}; check the task and the group`);
-  const all: PastDefinition[] = [{ ...now, job: now.job }, ...before];
+  const all: PastDefinition[] = now?.job === undefined ? before : [{ ...now, job: now.job, deletedAt: 0 }, ...before];
+  if (all.length === 0)
+    throw new LtsError('NOT_FOUND', `group ${nodeGroup} has no schedule ${taskId}; check the task and the group`);
   let bytes = 0;
   const fitting = all.filter(({ job }, i) => (bytes += job.length) <= maxBytes || i === 0);
   return {
-    versions: fitting.map(({ version, id, createdAt, job }, i) => ({
+    versions: fitting.map(({ version, id, createdAt, job, deletedAt }, i) => ({
+      deleted_at: deletedAt,
       version,
       schedule_id: id,
       created_at: createdAt,

@@ -7,10 +7,11 @@ import { decodeJob } from '../../../../../shared/grpc/codecs/job-codec.ts';
 import { withoutSecrets } from '../../../../../shared/job/built-in-jobs.ts';
 import { groupForm } from '../../../../../shared/job/job-names.ts';
 import { isTaskId } from '../../../../../shared/job/names/name-rule.ts';
+import { timeOfId } from '../../../../../shared/ids.ts';
 import { neverAt } from '../../../../../shared/schedule/never.ts';
-import { planFromText, type SchedulePlan } from '../../../../../shared/schedule/schedule-plan.ts';
+import { planFromText, planOf, type SchedulePlan } from '../../../../../shared/schedule/schedule-plan.ts';
 import { jobOfSchedule } from '../../../store/common/open-rules.ts';
-import type { PastSchedule, ScheduleRow } from '../../../store/schedule-store.ts';
+import type { DeletedSchedule, PastSchedule, ScheduleRow, ScheduleTask } from '../../../store/schedule-store.ts';
 import type { LastRun } from '../../../core/reads/run-periods.ts';
 import { pastState } from '../firing/past-state.ts';
 
@@ -57,6 +58,20 @@ export function toPastSchedule(past: PastSchedule): Schedule {
     state: `SCHEDULE_STATE_${pastState(past)}`,
     last_fire_time: lastAt ?? 0,
     ended_at: endedAt,
+  };
+}
+
+/** Converts a deleted schedule to an item of a list. */
+export function toDeletedSchedule(row: DeletedSchedule, withJob: boolean): Schedule {
+  const schedule = toPastSchedule({ ...row, lastAt: undefined, answeredAt: undefined });
+  if (withJob) return schedule;
+  const job = decodeJob(row.job);
+  const { task_id, node_group, type, title, description } = job;
+  const plan = planOf(job, timeOfId(row.id));
+  return {
+    ...schedule,
+    job: { task_id, node_group, type, title, description, ...(plan && firing(plan)) },
+    job_incomplete: true,
   };
 }
 
@@ -121,7 +136,7 @@ function formatTimeOfDay(ms: number): string {
 }
 
 /** Returns the token of the next page. A group has no space, but a task_id may have some. */
-export function toPageToken({ nodeGroup, taskId }: ScheduleRow): string {
+export function toPageToken({ nodeGroup, taskId }: ScheduleTask): string {
   return `${nodeGroup} ${taskId}`;
 }
 

@@ -26,6 +26,7 @@ import { formerJob } from './former-job.ts';
 import { closesPeriod, keptRuns, type LastRun, periodOfRow } from '../../../core/reads/run-periods.ts';
 import { kindOf, slotsOf } from './slots.ts';
 import type { EnteredRun } from './stored-ledger.ts';
+import { ownDefinitions } from './former-job.ts';
 
 export type AssumedStore = ObstacleStore & WithStatus<'listDefinitions' | 'findLastRuns' | 'listSchedules'>;
 
@@ -78,7 +79,7 @@ async function followedSlots(
   const kept = keptRuns(version > 1 ? await status.findLastRuns(sched) : undefined).filter(({ period }) => !period);
   if (
     kept.length > 0 &&
-    (await status.listDefinitions(nodeGroup, taskId)).some(({ job }) => isFollower(decodeJob(job)))
+    (await ownDefinitions(store, { nodeGroup, taskId })).some(({ job }) => isFollower(decodeJob(job)))
   )
     for (const run of kept) runs.set(run.id, run);
   for (const run of stored) {

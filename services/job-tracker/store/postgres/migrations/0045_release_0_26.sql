@@ -109,3 +109,11 @@ CREATE INDEX log_feed ON lts.log (id, attempt, emitted) WHERE emitted IS NOT NUL
 
 -- Whether a cancel has said that the run gets no handler.
 ALTER TABLE lts.instance ADD COLUMN skips_handlers boolean;
+
+-- The tasks of the runs that a call has changed, each between two line breaks, and the number of these runs.
+ALTER TABLE lts.audit ADD COLUMN task_ids text NOT NULL DEFAULT '', ADD COLUMN run_count bigint NOT NULL DEFAULT 0;
+
+-- A deleted schedule keeps its versions. The last one has the time of the delete.
+ALTER TABLE lts.schedule_version ADD COLUMN deleted_at bigint, ALTER COLUMN task_id TYPE text COLLATE "C";
+CREATE INDEX schedule_version_deleted ON lts.schedule_version (group_id, task_id, version) WHERE deleted_at IS NOT NULL;
+CREATE INDEX schedule_version_deleted_at ON lts.schedule_version (deleted_at) WHERE deleted_at IS NOT NULL;

@@ -173,7 +173,7 @@ export async function listDefinitions(
   nodeGroup: string,
   taskId: string,
 ): Promise<PastDefinition[]> {
-  const text = `SELECT version, id, created_at AS "createdAt", job FROM lts.schedule_version
+  const text = `SELECT version, id, created_at AS "createdAt", job, coalesce(deleted_at, 0) AS "deletedAt" FROM lts.schedule_version
     WHERE group_id = (SELECT group_id FROM lts.node_group WHERE name = $1) AND task_id = $2 ORDER BY version DESC`;
   return (await query<PastDefinition & Record<string, unknown>>(text, [nodeGroup, taskId])).rows;
 }

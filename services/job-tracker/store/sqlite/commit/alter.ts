@@ -1,7 +1,7 @@
 import type { Alter, AlterOutcome } from '../../schedule-store.ts';
 import { oneTime } from '../../ran-record.ts';
 import { areTooMany, stopRuns } from './end-runs.ts';
-import { endSchedule, letGoOn, newSeriesOf, scheduleOf } from './live-schedules.ts';
+import { deleteSchedule, letGoOn, newSeriesOf, scheduleOf } from './live-schedules.ts';
 import type { LiveSchedule } from './schedule-sql.ts';
 import type { WriterState } from './writer-state.ts';
 
@@ -18,7 +18,7 @@ export function alter(w: WriterState, t: Alter): AlterOutcome {
   if (ends !== undefined && areTooMany(w, live.groupId, t.taskId, t))
     return { ...outcome, result: 'many', sched, version };
   Object.assign(outcome, { result: 'done', sched, version: t.change === 'delete' ? version : version + 1 });
-  if (t.change === 'delete') endSchedule(w, live, t.at);
+  if (t.change === 'delete') deleteSchedule(w, live, t.at);
   else
     w.schedules.alter.run(
       t.change === 'suspend' ? 0 : 1,

@@ -3,7 +3,7 @@ import { ignoredCode } from '../../common/codes.ts';
 import { endCurrent, endNext, type QueuedEnd } from './end-queued.ts';
 import { areTooMany, stopRuns } from './end-runs.ts';
 import { storedId } from './known-ids.ts';
-import { endSchedule, scheduleOf } from './live-schedules.ts';
+import { deleteSchedule, scheduleOf } from './live-schedules.ts';
 import type { TaskRow } from './writer-sql.ts';
 import { advanceTask, factsOf, type WriterState } from './writer-state.ts';
 
@@ -47,7 +47,7 @@ function cancelTask(w: WriterState, t: Cancel, taskId: string, groupId: number, 
   const schedule = scheduleOf(w, groupId, taskId);
   if (schedule !== undefined) {
     outcome.schedule = storedId(w, schedule.seq);
-    endSchedule(w, schedule, t.at);
+    deleteSchedule(w, schedule, t.at);
   }
   const { cancelled, running, left } = stopRuns(
     w,

@@ -34,7 +34,8 @@ export function enroll(w: WriterState, t: Enroll): EnrollOutcome {
   const live = scheduleOf(w, groupId, t.taskId);
   if (live !== undefined) return enrollBeside(w, t, seq, submitId, live);
   w.sql.answered.run(answers.scheduleAccepted, null, seq);
-  const version = w.schedules.runs.get(groupId, ...unguardedRunKeys(t.taskId), 1) === undefined ? 1 : 2;
+  const hasRuns = w.schedules.runs.get(groupId, ...unguardedRunKeys(t.taskId), 1) !== undefined;
+  const version = 1 + (w.schedules.lastVersion.get(groupId, t.taskId) ?? Number(hasRuns));
   w.schedules.add.run(
     seq,
     seq,

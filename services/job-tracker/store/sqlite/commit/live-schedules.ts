@@ -39,6 +39,12 @@ export function endSchedule(w: WriterState, { sched, seq, groupId }: LiveSchedul
   keepIdOnly(w, seq, at);
 }
 
+/** Ends the schedule, and keeps its versions for a restore. */
+export function deleteSchedule(w: WriterState, live: LiveSchedule, at: number): void {
+  w.schedules.keepDeleted.run(at, live.sched);
+  endSchedule(w, live, at);
+}
+
 /** Reads live runs of a task by their keys, beginning with this key. */
 export function runsFrom(w: WriterState, groupId: number, taskId: string, key: string, limit: number): LiveRun[] {
   let runs: LiveRun[] = [];

@@ -32,6 +32,8 @@ export interface ScheduleSql extends Record<RunName, Statement<unknown[]>> {
   /** Members of the submission that the runs share. */
   given: Statement<[number], { priority: number; clientId: number; policy: string | null }>;
   createdAt: Statement<[number], number>;
+  /** The last kept version of a task's schedules. */
+  lastVersion: Statement<[number, string], number | null>;
   /** Runs by key, from one key (inclusive) to another (exclusive). */
   runs: Statement<[number, string, string, number], LiveRun>;
   /** Runs on workers in two ranges of keys. */
@@ -49,6 +51,7 @@ type RunName =
   | 'record'
   | 'setPeriods'
   | 'countManual'
+  | 'keepDeleted'
   | 'keepPeriods'
   | 'purgePeriods'
   | 'alter'
@@ -101,6 +104,7 @@ export function prepareScheduleSql(db: Database): ScheduleSql {
       'UPDATE schedule SET manual_runs = coalesce(manual_runs, 0) + ?, last_manual_at = ? WHERE sched = ?',
     ),
     setPeriods: run('UPDATE schedule SET periods = ? WHERE sched = ?'),
+    ...prepareVersions(db),
     keepPeriods: run(
       `INSERT OR REPLACE INTO past_periods (group_id, task_id, ended_at, periods, last_runs)
        SELECT group_id, task_id, ?, periods, last_runs FROM schedule WHERE sched = ? AND periods IS NOT NULL`,
@@ -143,5 +147,19 @@ function prepareLeftRuns(db: Database): Pick<ScheduleSql, 'leave' | 'leftOf' | '
       'UPDATE left_runs SET next_key = ? WHERE part = ? AND group_id = ? AND task_id = ? AND change = ?',
     ),
     removeLeft: db.prepare('DELETE FROM left_runs WHERE part = ? AND group_id = ? AND task_id = ? AND change = ?'),
+  };
+}
+
+function prepareVersions(db: Database): Pick<ScheduleSql, 'keepDeleted' | 'lastVersion'> {
+  return {
+    keepDeleted: db.prepare(
+      `INSERT INTO schedule_version (group_id, task_id, version, id, created_at, job, deleted_at)
+       SELECT s.group_id, s.task_id, s.version, i.id, i.created_at, i.job, ? FROM schedule s CROSS JOIN instance i USING (seq) WHERE s.sched = ?`,
+    ),
+    lastVersion: db
+      .prepare<[number, string], number | null>(
+        'SELECT max(version) FROM schedule_version WHERE group_id = ? AND task_id = ?',
+      )
+      .pluck(),
   };
 }

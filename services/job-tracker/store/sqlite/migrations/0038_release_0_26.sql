@@ -79,3 +79,19 @@ CREATE INDEX log_feed ON log (seq, attempt, emitted) WHERE emitted IS NOT NULL;
 
 -- Whether a cancel has said that the run gets no handler.
 ALTER TABLE instance ADD COLUMN skips_handlers INTEGER;
+
+-- The tasks of the runs that a call has changed, each between two line breaks, and the number of these runs.
+ALTER TABLE audit ADD COLUMN task_ids TEXT NOT NULL DEFAULT '';
+ALTER TABLE audit ADD COLUMN run_count INTEGER NOT NULL DEFAULT 0;
+
+-- A deleted schedule keeps its versions. The last one has the time of the delete.
+ALTER TABLE schedule_version ADD COLUMN deleted_at INTEGER;
+CREATE INDEX schedule_version_deleted ON schedule_version (group_id, task_id, version) WHERE deleted_at IS NOT NULL;
+CREATE INDEX schedule_version_deleted_at ON schedule_version (deleted_at) WHERE deleted_at IS NOT NULL;
+DROP TRIGGER schedule_deleted;
+CREATE TRIGGER schedule_deleted AFTER DELETE ON schedule BEGIN
+  DELETE FROM schedule_version WHERE group_id = old.group_id AND task_id = old.task_id AND version <= iif(
+    EXISTS (SELECT 1 FROM schedule_version WHERE group_id = old.group_id AND task_id = old.task_id AND version = old.version),
+    (SELECT version FROM schedule_version WHERE group_id = old.group_id AND task_id = old.task_id ORDER BY version DESC LIMIT 1 OFFSET 30),
+    old.version);
+END;

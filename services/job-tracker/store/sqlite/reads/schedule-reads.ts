@@ -76,7 +76,7 @@ export class ScheduleReads {
     this.#suspended = list('s.active = 0', 'INDEXED BY schedule_suspended');
     this.#next = db.prepare(nextSelect);
     this.#definitions = db.prepare(
-      `SELECT version, id, created_at AS createdAt, job FROM schedule_version
+      `SELECT version, id, created_at AS createdAt, job, coalesce(deleted_at, 0) AS deletedAt FROM schedule_version
        WHERE group_id = (SELECT group_id FROM node_group WHERE name = ?) AND task_id = ? ORDER BY version DESC`,
     );
     this.#lastRuns = db.prepare<[number], string | null>('SELECT last_runs FROM schedule WHERE sched = ?').pluck();

@@ -5,6 +5,7 @@ import { listAudit, listRevocations } from '../audit.ts';
 import { catalogReads } from '../catalog.ts';
 import { openForReading, usedBytes } from '../database.ts';
 import { countBackoffs } from '../failures.ts';
+import { findDeletions, listDeletedSchedules } from '../deleted-schedules.ts';
 import { findPastPeriods, listPastPeriods } from '../past-periods.ts';
 import { FeedbackReads } from '../reads/feedback-reads.ts';
 import { InstanceReads } from '../reads/instance-reads.ts';
@@ -40,6 +41,8 @@ const callsOf = (db: Database) => ({
     findLiveTasks,
     findPastPeriods,
     listPastPeriods,
+    listDeletedSchedules,
+    findDeletions,
     findRequests,
     findOwed,
     listDuplicates,

@@ -24,6 +24,7 @@ import { userCalls } from '../users.ts';
 import type { CallMessage, ThreadPort } from './store-thread.ts';
 import { type PackedRows, packRows } from './packed-jobs.ts';
 import { Writer, type WriterOptions } from './writer.ts';
+import { forgetDeletedSchedules } from '../deleted-schedules.ts';
 import { dismiss } from '../failures.ts';
 import { erase } from '../retention/erase.ts';
 
@@ -49,6 +50,7 @@ const backgroundCalls = (writer: Writer, shrinking: Shrinking) => ({
   ...bindAll(writer, { appendLogs, settleFeedback, resendFeedback, purge, erase, dismiss, indexArrivals: indexBlocks }),
   ...bindAll(writer, { appendAudit, forgetAudit, revoke, writeCounts, forgetCounts, saveRelease }),
   ...inTransactions(writer, { ...userCalls, ...catalogWrites, keepLastRuns, changePastPeriods, raiseEpochs }),
+  ...inTransactions(writer, { forgetDeletedSchedules }),
   shrink: (maxBytes: number, until: number, limit: number) => shrinking.run(maxBytes, until, limit),
 });
 

@@ -44,7 +44,7 @@ BEGIN
 
   SELECT sched, id INTO v_schedule FROM lts.schedule WHERE group_id = p_group AND task_id = p_task AND part = p_part;
   IF FOUND THEN
-    PERFORM own.retire(v_schedule.sched, p_at);
+    PERFORM own.retire(v_schedule.sched, p_at, true);
     RETURN NEXT own.outcome('set', p_ord, json_build_object('schedule', v_schedule.id));
   END IF;
   FOR v_live IN SELECT * FROM own.runs_of(p_group, p_task) LOOP

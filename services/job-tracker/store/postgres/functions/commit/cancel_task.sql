@@ -22,7 +22,7 @@ BEGIN
   END LOOP;
   SELECT sched, id INTO v_schedule FROM lts.schedule WHERE group_id = p_group AND task_id = p_task AND part = p_part;
   IF FOUND THEN
-    PERFORM own.retire(v_schedule.sched, p_at);
+    PERFORM own.retire(v_schedule.sched, p_at, true);
     RETURN NEXT own.outcome('set', p_ord, json_build_object('schedule', v_schedule.id));
   END IF;
   RETURN QUERY SELECT * FROM own.stop_runs(p_ord, p_part, p_group, p_task, ${BY_CANCEL}, p_at, p_most);

@@ -27,7 +27,7 @@ BEGIN
   END IF;
 
   IF p_change = 'delete' THEN
-    PERFORM own.retire(v_schedule.sched, p_at);
+    PERFORM own.retire(v_schedule.sched, p_at, true);
   ELSE
     UPDATE lts.schedule SET version = version + 1, updated_at = p_at, state = CASE p_change WHEN 'suspend' THEN ${SCHEDULE_SUSPENDED} ELSE ${SCHEDULE_ACTIVE} END WHERE sched = v_schedule.sched
     RETURNING * INTO v_schedule;

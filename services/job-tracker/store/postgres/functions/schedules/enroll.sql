@@ -6,9 +6,11 @@ DECLARE
   v_enroll own.enrolling;
 BEGIN
   WITH free AS MATERIALIZED (
-    SELECT nextval('lts.sched') AS sched, e.*, CASE WHEN (
+    SELECT nextval('lts.sched') AS sched, e.*, 1 + coalesce((
+        SELECT max(version) FROM lts.schedule_version WHERE group_id = p_group_ids[e.group_index] AND task_id = e.task_id COLLATE "C"
+      ), (
         SELECT 1 FROM lts.live WHERE group_id = p_group_ids[e.group_index] AND task_id >= '$' || e.task_id || '#' AND task_id < '$' || e.task_id || '$' AND state > ${BLOCKED} LIMIT 1
-      ) IS NULL THEN 1 ELSE 2 END AS version
+      ), 0) AS version
     FROM (
       SELECT * FROM unnest(p_enrolls) f
       WHERE (SELECT 1 FROM lts.instance WHERE id = f.id LIMIT 1) IS NULL

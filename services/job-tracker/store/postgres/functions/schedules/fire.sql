@@ -73,5 +73,5 @@ BEGIN
   IF v_again IS NOT NULL THEN
     RETURN NEXT own.outcome('setEach', 0, '{"again":true}', numbers => v_again);
   END IF;
-  PERFORM own.retire(v_over[k], v_over_at[k]) FROM generate_subscripts(v_over, 1) k;
+  PERFORM own.retire(v_over[k], v_over_at[k], false) FROM generate_subscripts(v_over, 1) k;
 END $$;

@@ -1,9 +1,11 @@
--- Ends a schedule.
-CREATE FUNCTION own.retire(p_sched bigint, p_at bigint) RETURNS void LANGUAGE plpgsql AS $$
+-- Ends a schedule. One that is deleted keeps its versions.
+CREATE FUNCTION own.retire(p_sched bigint, p_at bigint, p_is_deleted boolean) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
   v_gone lts.schedule;
   v_periods text;
 BEGIN
+  INSERT INTO lts.schedule_version (group_id, task_id, version, id, created_at, job, deleted_at)
+    SELECT group_id, task_id, version, id, created_at, job, p_at FROM lts.schedule WHERE sched = p_sched AND p_is_deleted;
   DELETE FROM lts.schedule WHERE sched = p_sched RETURNING * INTO v_gone;
   DELETE FROM lts.schedule_next WHERE sched = p_sched RETURNING periods INTO v_periods;
   IF v_periods IS NOT NULL THEN
