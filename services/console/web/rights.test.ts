@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { toChoice, toRoles } from './rights.ts';
+import { toChoice, toRoles, withKind } from './rights.ts';
 
 it.each([
   [['read'], 'viewer', ''],
@@ -14,4 +14,12 @@ it.each([
   const choice = toChoice(roles);
   expect(choice).toMatchObject({ kind, groups });
   expect(toRoles(choice).toSorted()).toEqual(roles.toSorted());
+});
+
+it.each([
+  ['inspect:shop submit:etl-*', ['read:shop', 'read:etl-*']],
+  ['read operate:shop', ['read:shop']],
+  ['inspect', ['read']],
+])('makes a viewer of the exact roles %s without adding a group', (roles, expected) => {
+  expect(toRoles(withKind(toChoice(roles.split(' ')), 'viewer'))).toEqual(expected);
 });

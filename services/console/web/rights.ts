@@ -21,9 +21,21 @@ export function toRoles({ kind, groups, roles }: ChosenRights): string[] {
   return only.length === 0 ? [...names] : names.flatMap((name) => only.map((group) => `${name}:${group}`));
 }
 
+/** Returns the choice of another kind. The groups of exact roles stay, because no groups would mean all. */
+export function withKind(choice: ChosenRights, kind: ChosenRights['kind']): ChosenRights {
+  const roles = toRoles(choice);
+  if (kind === 'exact') return { kind, groups: choice.groups, roles: roles.join(' ') };
+  return { kind, groups: groupsIn(roles).filter(Boolean).join(' ') || choice.groups, roles: '' };
+}
+
+/** Returns the groups that roles name, with an empty text for a role in all groups. */
+function groupsIn(roles: readonly string[]): string[] {
+  return [...new Set(roles.map((role) => role.slice(role.indexOf(':') + 1 || role.length)))];
+}
+
 /** Returns the choice that leads to these roles. */
 export function toChoice(roles: readonly string[]): ChosenRights {
-  const groups = [...new Set(roles.map((role) => role.slice(role.indexOf(':') + 1 || role.length)))];
+  const groups = groupsIn(roles);
   const text = groups.join(' ');
   for (const kind of ['viewer', 'operator', 'administrator'] as const) {
     const choice = { kind, groups: text, roles: '' };

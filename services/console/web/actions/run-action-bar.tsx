@@ -6,7 +6,7 @@ import { ask } from '../components/dialog.tsx';
 import { cancelRuns, runNow } from '../components/run-actions.tsx';
 import { isLive } from '../components/run-table.tsx';
 import { stateOf } from '../components/state.tsx';
-import { dismissRuns } from '../failures/dismiss.tsx';
+import { dismissRuns, undoDismissals } from '../failures/dismiss.tsx';
 import { failureStateOf } from '../failures/failure-state.tsx';
 import type { Run } from '../state/calls.ts';
 import { changeTexts } from '../texts/change-texts.ts';
@@ -17,6 +17,7 @@ import { duplicateAction } from './duplicate.ts';
 import { eraseAction } from './erase.tsx';
 import { workflowRepairs } from './workflow-repairs.ts';
 import { askPayload } from './ask-payload.tsx';
+import { runAddress } from '../state/address.ts';
 
 interface RunActionsProps {
   run: Run;
@@ -56,6 +57,8 @@ function LiveRunActions({ run }: { run: Run }): JSX.Element {
 function EndedRunActions({ run, outer }: { run: Run; outer: readonly Run[] }): JSX.Element {
   const hasFailed = stateOf(run) !== 'SUCCEEDED';
   const retry = { method: 'JobService/RetryJobs', group: run.job?.node_group } as const;
+  const dismissal = { ...retry, method: 'JobService/DismissFailures' } as const;
+  const state = failureStateOf(run);
   const repairs = workflowRepairs(run, outer);
   // Beside the repairs of a workflow, the other retries say that they leave it as it is.
   const labels = repairs
@@ -70,18 +73,20 @@ function EndedRunActions({ run, outer }: { run: Run; outer: readonly Run[] }): J
   const others = [
     hasFailed && { ...retry, label: labels.startOver, help: t.rerun.fromStart, run: () => askAgain(run, false) },
     { ...retry, label: labels.withPayload, run: () => askPayload(run) },
-    failureStateOf(run) === 'OPEN' && dismissAction(run),
+    state === 'OPEN' && { ...dismissal, label: t.failures.dismiss, run: () => dismissRuns([run]) },
+    state === 'DISMISSED' && { ...dismissal, label: t.failures.reopen, run: () => undoDismissals([run]) },
     duplicateAction(run.job, run.instance_id),
     run.parent === undefined && eraseAction(run),
   ];
   if (repairs) return <ActionBar {...repairs} more={[...repairs.more, again, ...others]} />;
-  const needsRepair = hasFailed && (failureStateOf(run) ?? 'OPEN') === 'OPEN';
-  return <ActionBar main={{ ...again, icon: 'again' }} more={others} isPrimary={needsRepair} />;
-}
-
-function dismissAction(run: Run): Action {
-  const group = run.job?.node_group;
-  return { label: t.failures.dismiss, method: 'JobService/DismissFailures', group, run: () => dismissRuns([run]) };
+  // A failure stays open or dismissed if its retry was cancelled.
+  const isSettled =
+    state !== 'OPEN' && state !== 'DISMISSED' && (run.repaired === true || run.retried_as !== undefined);
+  const openRetry = run.retried_as !== undefined && { label: t.openRetry, href: runAddress(run.retried_as) };
+  if (isSettled) return <ActionBar main={openRetry} more={[again, ...others]} />;
+  return (
+    <ActionBar main={{ ...again, icon: 'again' }} more={others} isPrimary={hasFailed && (state ?? 'OPEN') === 'OPEN'} />
+  );
 }
 
 function askRunNow(run: Run): void {

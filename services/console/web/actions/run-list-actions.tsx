@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { cancelAll, cancelFound, retryAll, retryFound } from '../components/bulk-actions.tsx';
 import { filterOf } from '../components/run-filters.tsx';
-import { dismissAll, dismissRuns } from '../failures/dismiss.tsx';
+import { dismissAll, dismissRuns, undoDismissals } from '../failures/dismiss.tsx';
 import { failureStateOf } from '../failures/failure-state.tsx';
 import { runAllBackoffsNow, runBackoffsNow } from '../failures/run-backoffs.tsx';
 import { saveRuns } from '../pages/save-runs.ts';
@@ -37,12 +37,16 @@ export function RunListActions(): JSX.Element {
 
 function actionsOnFailures(filter: Filter): Action[] {
   const { node_group: group = '', task_id = '', type = '', task_tracker = '', cause = '' } = filter;
+  const { failure_state: state = 'FAILURE_STATE_OPEN' } = filter;
+  const reopen = async (): Promise<void> => undoDismissals(await findRuns(filter));
+  if (state === 'FAILURE_STATE_DISMISSED')
+    return [{ label: t.failures.reopenAll, method: 'JobService/DismissFailures', group, run: reopen }];
+  if (state !== 'FAILURE_STATE_OPEN') return [];
   const [endedFrom, endedBefore] = [Number(filter.time_from ?? 0), Number(filter.time_before ?? 0)];
   const which = { filter: { task_id, type, task_tracker, cause }, endedFrom, endedBefore };
   const groups = group === '' ? [] : [group];
   // DismissFailures and the page of a bulk retry lack these filters, so the page finds the runs and names each.
-  const isOfOtherState = (filter.failure_state ?? 'FAILURE_STATE_OPEN') !== 'FAILURE_STATE_OPEN';
-  const isById = Boolean(filter.text || filter.limit_key || filter.min_duration || isOfOtherState);
+  const isById = Boolean(filter.text || filter.limit_key || filter.min_duration);
   const dismiss = async (): Promise<void> =>
     isById
       ? dismissRuns((await findRuns(filter)).filter((run) => failureStateOf(run) === 'OPEN'))

@@ -5,9 +5,11 @@ import { notify } from '../components/notice.tsx';
 import { focusInput, ignoreEnter } from '../forms/form-state.ts';
 import { Note } from '../forms/inputs.tsx';
 import { askToLeave, useLeaveGuard } from '../forms/leave-guard.tsx';
+import { mergeJobs } from '../forms/merge.ts';
 import type { Problem } from '../forms/problems.ts';
 import { isSame, listAt, withValue } from '../forms/values.ts';
 import { call, CallError } from '../state/call.ts';
+import { num } from '../state/calls.ts';
 import { session } from '../state/session.ts';
 import { changeTexts } from '../texts/change-texts.ts';
 import { f } from '../texts/form-texts.ts';
@@ -54,16 +56,33 @@ function inputsOf({ kind, entry }: FormProps, draft: Values): FieldView[] {
   return [nameField, ...fields, ...(kind.name === 'channel' && draft['format'] !== 'heartbeat' ? [rulesField] : [])];
 }
 
-function problemOf(error: unknown, props: FormProps, draft: Values): Problem {
+interface SaveProps extends FormProps {
+  /** Continues the form on top of a newer entry. */
+  rebase: (entry: Entry, draft: Values) => void;
+}
+
+/** Reads an entry that somebody else has saved, merges the draft with it, and returns what the user must know. */
+async function mergeNewer({ kind, rebase }: SaveProps, opened: Entry, draft: Values): Promise<string> {
+  const { name } = opened;
+  const { entry } = await call('CatalogService/GetCatalogEntry', { kind: kind.name, name });
+  const values = (entry?.value as Record<string, Values> | undefined)?.[kind.name] ?? {};
+  const { job: merged, conflicts } = mergeJobs(opened.values, draft, values);
+  rebase({ name, revision: num(entry?.revision), values }, merged);
+  const fields = conflicts.map((field) => titleOfField(kind, field)).join(', ');
+  return conflicts.length === 0 ? changeTexts.entryMerged : t.overwrites(fields);
+}
+
+async function problemOf(error: unknown, props: SaveProps, draft: Values): Promise<Problem> {
   const text = errorText(error);
   if (!(error instanceof CallError)) return { path: '', text };
   if (error.failure.reason !== 'VERSION_CONFLICT')
     return { path: placeOfRefusal(error.failure, inputsOf(props, draft)), text };
-  return props.entry ? { path: '', text } : { path: nameKey, text: changeTexts.nameTaken(draft[nameKey] as string) };
+  if (props.entry) return { path: '', text: await mergeNewer(props, props.entry, draft).catch(errorText) };
+  return { path: nameKey, text: changeTexts.nameTaken(draft[nameKey] as string) };
 }
 
 /** Returns the function that saves a draft, after the user has confirmed the warnings of a dry run. */
-function useSave(props: FormProps, draft: Values, show: (problems: Problem[]) => void, close: () => void): () => void {
+function useSave(props: SaveProps, draft: Values, show: (problems: Problem[]) => void, close: () => void): () => void {
   const { kind, entry } = props;
   const isBusy = useRef(false);
   const name = draft[nameKey] as string;
@@ -72,7 +91,8 @@ function useSave(props: FormProps, draft: Values, show: (problems: Problem[]) =>
     if (isBusy.current) return;
     isBusy.current = true;
     const found = problemsOf(kind, draft);
-    if (found.length === 0) await action().catch((error: unknown) => found.push(problemOf(error, props, draft)));
+    if (found.length === 0)
+      await action().catch(async (error: unknown) => found.push(await problemOf(error, props, draft)));
     isBusy.current = false;
     show(found);
     if (found[0]) focusInput(found[0].path);
@@ -100,13 +120,18 @@ function useSave(props: FormProps, draft: Values, show: (problems: Problem[]) =>
 }
 
 function EntryForm(props: FormProps & { onClose: () => void }): JSX.Element {
-  const { kind, entry } = props;
+  const { kind } = props;
+  const [entry, setEntry] = useState(props.entry);
   const start = entry ? { ...entry.values, [nameKey]: entry.name } : { [rulesField.name]: true };
   const [draft, setDraft] = useState<Values>({ ...start, ...props.changes });
   const [problems, setProblems] = useState<Problem[]>([]);
   const form = useRef<HTMLFormElement>(null);
   const close = (): void => form.current?.closest('dialog')?.close();
-  const save = useSave(props, draft, setProblems, close);
+  const rebase = (newer: Entry, merged: Values): void => {
+    setEntry(newer);
+    setDraft(merged);
+  };
+  const save = useSave({ ...props, entry, rebase }, draft, setProblems, close);
   const isChanged = !isSame(draft, start);
   useLeaveGuard(isChanged);
   const mayClose = (): boolean => {

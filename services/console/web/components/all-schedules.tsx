@@ -1,12 +1,13 @@
 import type { JSX } from 'preact';
-import { call, CallError } from '../state/call.ts';
+import { call } from '../state/call.ts';
 import type { Request, Schedule } from '../state/calls.ts';
 import { findSchedules } from '../state/find-all.ts';
 import { t } from '../texts/texts.ts';
 import { ActionButton, ask, errorText } from './dialog.tsx';
 import { groupsOf } from './names.tsx';
-import { type Notice, notify } from './notice.tsx';
+import { notify } from './notice.tsx';
 import { prefixChoice } from './text-choice.tsx';
+import { runSteps, type Steps, stepsOfEach } from '../actions/long-action.ts';
 
 const changes = {
   suspend: { method: 'ScheduleService/SuspendSchedule', state: 'SCHEDULE_STATE_ACTIVE' },
@@ -16,23 +17,14 @@ const changes = {
 type Change = keyof typeof changes;
 type Filter = Request<'ScheduleService/ListSchedules'>;
 
-/**
- * Changes the schedules one by one. A refusal skips one schedule; any other failure stops the work, which can be
- * repeated.
- */
-async function changeEach(change: Change, schedules: readonly Schedule[]): Promise<Notice> {
-  let [done, why] = [0, ''];
-  for (const { job } of schedules) {
-    try {
-      await call(changes[change].method, { node_group: job?.node_group ?? '', task_id: job?.task_id ?? '' });
-      done += 1;
-    } catch (error) {
-      why = errorText(error);
-      if (!(error instanceof CallError && ['not_found', 'permission_denied'].includes(error.failure.code))) break;
-    }
-  }
-  const text = t.changeAll[change].done(done);
-  return why === '' ? { text } : { text: `${text} ${t.changeAll.left(schedules.length - done)} ${why}`, isBad: true };
+function changeEach(change: Change, schedules: readonly Schedule[]): Steps {
+  return stepsOfEach(schedules, async ({ job }) => {
+    const { changed } = await call(changes[change].method, {
+      node_group: job?.node_group ?? '',
+      task_id: job?.task_id ?? '',
+    });
+    return changed ? 'changed' : 'skipped';
+  });
 }
 
 async function askToChange(change: Change, filter: Filter): Promise<void> {
@@ -53,7 +45,7 @@ async function askToChange(change: Change, filter: Filter): Promise<void> {
       ),
       button: t[change],
       isDangerous: change === 'suspend',
-      run: () => changeEach(change, chosen),
+      run: (_consent, progress) => runSteps(progress, chosen.length, changeEach(change, chosen), words.done),
     });
   };
   const choose = prefixChoice(filter.text ?? '', askAgain);

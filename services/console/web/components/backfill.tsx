@@ -1,3 +1,4 @@
+import { type Signal, signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { formatCount, formatFullTime } from '../format.ts';
@@ -43,9 +44,11 @@ export function askBackfill(which: { node_group: string; task_id: string }, zone
   };
   // Chosen once, so that a second try after a lost answer runs nothing twice.
   let id: string | undefined;
+  const isReady = signal(false);
   ask({
     title: t.backfillTitle(which.task_id),
-    body: <Fields which={which} period={period} overlaps={overlaps} />,
+    body: <Fields which={which} period={period} overlaps={overlaps} isReady={isReady} />,
+    isReady,
     button: t.runThem,
     run: async () => {
       const {
@@ -65,10 +68,12 @@ function Fields(props: {
   which: { node_group: string; task_id: string };
   period: Period;
   overlaps: boolean;
+  isReady: Signal<boolean>;
 }): JSX.Element {
   const { which, period, overlaps } = props;
   const [shown, show] = useState(period);
   const change = (part: Partial<Period>): void => {
+    props.isReady.value = false;
     Object.assign(period, part);
     show({ ...period });
   };
@@ -100,12 +105,20 @@ function Fields(props: {
         />
         <span>{t.alsoSucceeded}</span>
       </label>
-      <Preview which={which} shown={shown} />
+      <Preview which={which} shown={shown} isReady={props.isReady} />
     </div>
   );
 }
 
-function Preview({ which, shown }: { which: { node_group: string; task_id: string }; shown: Period }): JSX.Element {
+function Preview({
+  which,
+  shown,
+  isReady,
+}: {
+  which: { node_group: string; task_id: string };
+  shown: Period;
+  isReady: Signal<boolean>;
+}): JSX.Element {
   const [found, setFound] = useState('');
   const [rows, setRows] = useState<PlanRow[]>([]);
   useEffect(() => {
@@ -115,6 +128,7 @@ function Preview({ which, shown }: { which: { node_group: string; task_id: strin
     call('ScheduleService/BackfillSchedule', { ...requestOf(which, shown), dry_run: true }).then(
       ({ scheduled_times: times = [], skipped, warnings = [], plan = [] }) => {
         if (isOld) return;
+        isReady.value = times.length > 0;
         const [first, last] = [times[0], times.at(-1)].map((at) =>
           at === undefined ? '' : formatFullTime(num(at), shown.zone),
         );

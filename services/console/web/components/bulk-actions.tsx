@@ -9,13 +9,14 @@ import { eachPage, requestOf, type Rerun, startRuns } from '../state/reruns.ts';
 import { t } from '../texts/texts.ts';
 import { ask, errorText } from './dialog.tsx';
 import { groupsOf, Names } from './names.tsx';
-import { type Notice, notify } from './notice.tsx';
+import { notify } from './notice.tsx';
 import { AgainChoice, CancelHelp, cancelEach, runSeveralAgain } from './run-actions.tsx';
 import { minuteText } from './run-filters.tsx';
 import { type StateName, stateOf } from './state.tsx';
 import { prefixChoice } from './text-choice.tsx';
 import { BulkPlan, type ReadPlans } from '../plan/bulk-plan.tsx';
 import { type PlanRow, remark } from '../../../../shared/rerun/plan.ts';
+import { pagesOf, runSteps, type Steps, stepsOfPages } from '../actions/long-action.ts';
 
 /** Returns the chosen groups, or all groups if none is chosen. */
 export async function groupsFor(chosen: readonly string[]): Promise<readonly string[]> {
@@ -133,33 +134,15 @@ type Cancel = Omit<Request<'JobService/CancelJobs'>, 'node_group' | 'states'>;
 const cancellable = ['WAITING', 'READY', 'EXECUTING'] as const satisfies readonly StateName[];
 type Cancellable = (typeof cancellable)[number];
 
-/** Calls CancelJobs for each group, and passes the runs of each page to `take`. */
-async function forEachCancelPage(
-  groups: readonly string[],
-  filter: Cancel & Pick<Request<'JobService/CancelJobs'>, 'states'>,
-  take: (runs: readonly Run[]) => void,
-): Promise<void> {
-  for (const group of groups) {
-    let token = '';
-    do {
-      const page = await call('JobService/CancelJobs', { ...filter, node_group: group, page_token: token });
-      take(page.instances ?? []);
-      token = page.next_page_token ?? '';
-    } while (token !== '');
-  }
-}
-
 /**
  * Counts the live runs that match a filter, asks which states to cancel, and cancels them together. Otherwise a run
  * that waits behind a cancelled one would start.
  */
 export async function cancelAll(group: string, filter: Cancel, usual: readonly string[]): Promise<void> {
+  const groups = await groupsFor(group === '' ? [] : [group]);
   const found: Run[] = [];
-  await forEachCancelPage(await groupsFor(group === '' ? [] : [group]), { ...filter, dry_run: true }, (runs) =>
-    found.push(...runs),
-  );
-  askToCancel(found, { usual, text: '' }, async (runs, skipsHandlers, chosen) => {
-    let count = 0;
+  for await (const runs of pagesOf('JobService/CancelJobs', groups, { ...filter, dry_run: true })) found.push(...runs);
+  askToCancel(found, { usual, text: '' }, (runs, skipsHandlers, chosen) => {
     const states = chosen.map((state) => `INSTANCE_STATE_${state}` as const);
     // Cancel only the counted runs. The user has not confirmed jobs that arrive meanwhile.
     const counted = {
@@ -168,8 +151,7 @@ export async function cancelAll(group: string, filter: Cancel, usual: readonly s
       skip_handlers: skipsHandlers,
       created_before: justAfterLatest(runs, 'created_at'),
     };
-    await forEachCancelPage(groupsOf(runs), counted, (cancelled) => (count += cancelled.length));
-    return { text: t.cancelled(count, 0) };
+    return stepsOfPages(pagesOf('JobService/CancelJobs', groupsOf(runs), counted));
   });
 }
 
@@ -185,7 +167,7 @@ export async function cancelFound(
 function askToCancel(
   found: readonly Run[],
   { usual, text }: { usual: readonly string[]; text: string },
-  cancel: (runs: readonly Run[], skipsHandlers: boolean, states: readonly Cancellable[]) => Promise<Notice>,
+  cancel: (runs: readonly Run[], skipsHandlers: boolean, states: readonly Cancellable[]) => Steps,
 ): void {
   const byState = new Map(cancellable.map((state) => [state, found.filter((run) => stateOf(run) === state)]));
   const given = cancellable.filter((state) => (byState.get(state)?.length ?? 0) > 0);
@@ -217,11 +199,10 @@ function askToCancel(
       ),
       button: runs.length === 0 ? t.cancelNone : t.cancelRuns(runs.length),
       isDangerous: true,
-      run: async () => {
-        // An empty list of states would cancel runs of all states.
-        if (runs.length === 0) throw new Error(t.cancelNone);
-        return cancel(runs, skipsHandlers.value, chosen.value);
-      },
+      // An empty list of states would cancel runs of all states.
+      isReady: { value: runs.length > 0 },
+      run: (_consent, progress) =>
+        runSteps(progress, runs.length, cancel(runs, skipsHandlers.value, chosen.value), t.cancelled),
     });
   };
   const choose = prefixChoice(text, askAgain);

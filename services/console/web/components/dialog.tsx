@@ -8,10 +8,29 @@ import type { Method } from '../state/calls.ts';
 import { denialReason, session } from '../state/session.ts';
 import { t } from '../texts/texts.ts';
 import { type Notice, notify } from './notice.tsx';
+import { formatCount } from '../format.ts';
+import { CallError, failureText } from '../state/call.ts';
 
 /** Returns the message of an error. */
 export function errorText(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
+  if (error instanceof CallError) return failureText(error.failure);
+  return withoutCommands(error instanceof Error ? error.message : String(error));
+}
+
+/** A refusal with a link to what stands in the way. */
+export class LinkedError extends Error {
+  readonly link: Notice['link'];
+
+  constructor(message: string, link: Notice['link']) {
+    super(message);
+    this.link = link;
+  }
+}
+
+/** Connects an action on many objects with its dialog, which shows how far it is and lets the user stop it. */
+export interface Progress {
+  show: (done: number, total: number) => void;
+  isStopped: () => boolean;
 }
 
 /** Content of a confirmation dialog. */
@@ -23,10 +42,12 @@ export interface Confirmation {
   /** Label of the confirm button. */
   button: string | ReadonlySignal<string>;
   isDangerous?: boolean;
+  /** False while the action would do nothing, which disables the button. */
+  isReady?: Readonly<{ value: boolean }>;
   /** The chosen way of the action. Another choice takes back the error of the last one, with its offer to force. */
   variant?: ReadonlySignal<unknown>;
   /** Performs the action. A returned notice is shown; an error stays in the dialog, which may then offer to force it. */
-  run: (consent: Consent) => Promise<Notice | undefined>;
+  run: (consent: Consent, progress: Progress) => Promise<Notice | undefined>;
 }
 
 /** The error that the surrounding dialog shows, or an empty text. */
@@ -99,30 +120,47 @@ const answers = [
   { advice: undoneAdvice, label: 'nothingUndone', consent: { nothing_undone: true } },
 ] as const;
 
-function ConfirmDialog({ question }: { question: Confirmation }): JSX.Element {
-  const [state, setState] = useState<{ isBusy: boolean; failure: string }>({ isBusy: false, failure: '' });
-  const form = useRef<HTMLFormElement>(null);
-  const hasInput = useRef(false);
-  // Closing the dialog gives the focus back, which removing it does not.
-  const close = (): void => form.current?.closest('dialog')?.close();
+/** Runs the action of a dialog, and keeps its progress and its error. */
+function useAction(question: Confirmation, close: () => void) {
+  const [state, setState] = useState<{ isBusy: boolean; error?: unknown; steps?: { done: number; total: number } }>({
+    isBusy: false,
+  });
+  const isStopped = useRef(false);
+  const stop = (): void => void (isStopped.current = true);
   const run = async (consent: Consent = {}): Promise<void> => {
-    setState({ isBusy: true, failure: '' });
+    isStopped.current = false;
+    setState({ isBusy: true });
     try {
-      const notice = await question.run(consent);
+      const notice = await question.run(consent, {
+        show: (done, total) => setState({ isBusy: true, ...(total > 1 && { steps: { done, total } }) }),
+        isStopped: () => isStopped.current,
+      });
       confirmedActionCount.value += 1;
       close();
       if (notice !== undefined) notify(notice);
     } catch (error) {
-      setState({ isBusy: false, failure: errorText(error) });
+      setState({ isBusy: false, error });
     }
   };
-  useLayoutEffect(() => setState((now) => ({ ...now, failure: '' })), [question.variant?.value]);
-  const answer = answers.find(({ advice }) => state.failure.endsWith(advice));
+  useLayoutEffect(() => setState((now) => ({ ...now, error: undefined })), [question.variant?.value]);
+  // No action goes on unseen.
+  useLayoutEffect(() => stop, []);
+  return { ...state, run, stop };
+}
+
+function ConfirmDialog({ question }: { question: Confirmation }): JSX.Element {
+  const form = useRef<HTMLFormElement>(null);
+  const hasInput = useRef(false);
+  // Closing the dialog gives the focus back, which removing it does not.
+  const close = (): void => form.current?.closest('dialog')?.close();
+  const { isBusy, error, steps, run, stop } = useAction(question, close);
+  const failure = error instanceof Error ? error.message : '';
+  const answer = answers.find(({ advice }) => failure.endsWith(advice));
   const look = question.isDangerous === true ? 'danger' : 'primary';
   return (
     <Dialog
       label={question.title}
-      mayDismiss={(by) => by === 'key' || !hasInput.current}
+      mayDismiss={(by) => by === 'key' || !(hasInput.current || isBusy)}
       onClose={() => (currentConfirmation.value = undefined)}
     >
       <form
@@ -134,27 +172,38 @@ function ConfirmDialog({ question }: { question: Confirmation }): JSX.Element {
         }}
       >
         <h2>{question.title}</h2>
-        <DialogFailure.Provider value={state.failure}>{question.body}</DialogFailure.Provider>
-        {state.failure !== '' && (
+        <DialogFailure.Provider value={failure}>{question.body}</DialogFailure.Provider>
+        {steps && <ProgressLine {...steps} />}
+        {error !== undefined && (
           <p class="failure" role="alert">
-            {withoutCommands(state.failure.replace(answer?.advice ?? '', ''))}
+            {errorText(answer ? failure.replace(answer.advice, '') : error)}{' '}
+            {error instanceof LinkedError && error.link && <a href={error.link.href}>{error.link.text}</a>}
           </p>
         )}
         <div class="buttons">
-          <button type="button" onClick={close}>
-            {t.back}
+          <button type="button" onClick={steps ? stop : close}>
+            {steps ? t.stop : t.back}
           </button>
           {answer && (
             <button type="button" class="danger" onClick={({ detail }) => detail > 1 || void run(answer.consent)}>
               {t[answer.label]}
             </button>
           )}
-          <button type="submit" class={answer ? '' : look} disabled={state.isBusy}>
+          <button type="submit" class={answer ? '' : look} disabled={isBusy || question.isReady?.value === false}>
             {question.button}
           </button>
         </div>
       </form>
     </Dialog>
+  );
+}
+
+function ProgressLine({ done, total }: { done: number; total: number }): JSX.Element {
+  return (
+    <p class="rerun-progress" role="status">
+      <progress value={done} max={total} aria-label={t.progress} />
+      {t.longAction.progress(formatCount(done), formatCount(total))}
+    </p>
   );
 }
 

@@ -5,7 +5,7 @@ import { escapeInvisible } from '../format.ts';
 import { mainPages, route } from '../state/address.ts';
 import { send } from '../state/call.ts';
 import { connection, pause } from '../state/live.ts';
-import { clearSession, session } from '../state/session.ts';
+import { denialReason, endSession, session } from '../state/session.ts';
 import { t } from '../texts/texts.ts';
 import { Icon } from './icon.tsx';
 import { openGlobalSearch } from './global-search.tsx';
@@ -13,6 +13,8 @@ import { openKeyHelp } from './keys.tsx';
 import { NamespaceChooser } from './namespace-chooser.tsx';
 import { PreferenceFields } from './preference-fields.tsx';
 import { Time } from './text.tsx';
+import { errorText } from './dialog.tsx';
+import { notify } from './notice.tsx';
 
 const icons = {
   home: 'home',
@@ -49,7 +51,7 @@ function PageLinks({ pages }: { pages: readonly (typeof mainPages)[number][] }):
 function Navigation(): JSX.Element {
   return (
     <nav class="pages" aria-label={t.pagesLabel}>
-      <PageLinks pages={mainPages} />
+      <PageLinks pages={mainPages.filter(([name]) => name !== 'audit' || !denialReason('AdminService/ListAudit'))} />
       <a href="new" class="new" aria-current={route.value.path === 'new' ? 'page' : undefined}>
         <Icon name="plus" />
         <span>{t.pages.new}</span>
@@ -82,6 +84,13 @@ function ConnectionIndicator(): JSX.Element {
   );
 }
 
+function logOut(): void {
+  send('DELETE', 'session').then(
+    () => endSession('logout'),
+    (error: unknown) => notify({ text: t.stillLoggedIn(errorText(error)), isBad: true }),
+  );
+}
+
 function SettingsMenu(): JSX.Element {
   return (
     <details class="settings">
@@ -101,7 +110,7 @@ function SettingsMenu(): JSX.Element {
           {t.keys}
         </button>
         {session.value?.login && (
-          <button type="button" class="quiet" onClick={() => void send('DELETE', 'session').then(clearSession)}>
+          <button type="button" class="quiet" onClick={logOut}>
             {t.logOut(session.value.name)}
           </button>
         )}

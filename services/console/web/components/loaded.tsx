@@ -5,9 +5,7 @@ import { t } from '../texts/texts.ts';
 import { Icon } from './icon.tsx';
 import { timeOf } from './run-filters.tsx';
 import { Time } from './text.tsx';
-
-/** Codes of transient failures. All others are final answers, such as that there is no such run. */
-const transientCodes = ['unavailable', 'deadline_exceeded', 'resource_exhausted', 'unknown', 'internal'];
+import { failureText, isTransient } from '../state/call.ts';
 
 /** Returns a translated reason why the page's time range is refused. */
 function timeRangeError(): string | undefined {
@@ -26,11 +24,11 @@ export function Loaded<T>({
   children: (data: T) => ComponentChildren;
 }): JSX.Element {
   const { data, failure, failedAt, isOld } = watched;
-  if (failure !== undefined && !transientCodes.includes(failure.code))
+  if (failure !== undefined && !isTransient(failure))
     return (
       <p class="failure" role="alert">
         <Icon name="warning" />
-        <span>{(failure.code === 'invalid_argument' ? timeRangeError() : undefined) ?? failure.message}</span>
+        <span>{(failure.code === 'invalid_argument' ? timeRangeError() : undefined) ?? failureText(failure)}</span>
       </p>
     );
   return (
@@ -39,7 +37,7 @@ export function Loaded<T>({
         <p class="failure" role="alert">
           <Icon name="warning" />
           <span>
-            {data === undefined ? t.cannotLoad : t.noNewData} <Time at={failedAt} />: {failure.message}
+            {data === undefined ? t.cannotLoad : t.noNewData} <Time at={failedAt} />: {failureText(failure)}
           </span>
         </p>
       )}

@@ -13,7 +13,7 @@ export function onDemand<Module>(load: () => Promise<Module>): With<Module> {
       if (loaded !== undefined) return;
       load().then(
         (module) => setState({ module: (loaded = module) }),
-        (error: unknown) => setState({ failure: String(error) }),
+        () => setState({ failure: t.pageNotLoaded }),
       );
     }, []);
     if (state.failure !== undefined) return <p class="failure">{state.failure}</p>;

@@ -4,7 +4,7 @@ import { call } from '../state/call.ts';
 import { num, type Request, type Response, type Run } from '../state/calls.ts';
 import { runAddress } from '../state/address.ts';
 import { t } from '../texts/texts.ts';
-import { ask, errorText } from './dialog.tsx';
+import { ask, errorText, LinkedError } from './dialog.tsx';
 import { Names } from './names.tsx';
 import type { Notice } from './notice.tsx';
 import { reasonText } from './wait-causes.tsx';
@@ -12,16 +12,16 @@ import { runNamedIn } from '../../../../shared/workflow/step-elsewhere.ts';
 import { remark } from '../../../../shared/rerun/plan.ts';
 import { BulkPlan, type ReadPlans } from '../plan/bulk-plan.tsx';
 import { readRetryPlan } from '../plan/plan.tsx';
+import { runSteps, type Steps, stepsOfEach } from '../actions/long-action.ts';
 
 /** Cancels runs one after the other. */
-export async function cancelEach(runs: readonly Run[], skipsHandlers: boolean): Promise<Notice> {
-  let ended = 0;
-  for (const run of runs) {
+export function cancelEach(runs: readonly Run[], skipsHandlers: boolean): Steps {
+  return stepsOfEach(runs, async (run) => {
     const request = { instance_id: run.instance_id ?? '', node_group: run.job?.node_group ?? '' };
     const { outcome } = await call('JobService/CancelJob', { ...request, skip_handlers: skipsHandlers });
-    if (outcome === 'CANCEL_OUTCOME_ALREADY_ENDED') ended += 1;
-  }
-  return { text: t.cancelled(runs.length - ended, ended) };
+    if (outcome === 'CANCEL_OUTCOME_ALREADY_ENDED') return 'skipped';
+    return outcome === 'CANCEL_OUTCOME_CANCELLING' ? 'stopping' : 'changed';
+  });
 }
 
 /** Says what a cancel does, and lets the user leave out the handlers. */
@@ -54,11 +54,8 @@ export function cancelRuns(runs: readonly Run[], done: () => void = () => undefi
     ),
     button: t.cancelRuns(runs.length),
     isDangerous: true,
-    run: async () => {
-      const notice = await cancelEach(runs, skipsHandlers.value);
-      done();
-      return notice;
-    },
+    run: (_consent, progress) =>
+      runSteps(progress, runs.length, cancelEach(runs, skipsHandlers.value), t.cancelled).finally(done),
   });
 }
 
@@ -73,16 +70,16 @@ export async function runNow(run: Run): Promise<Notice> {
 
 type Retried = NonNullable<Response<'JobService/RetryJobs'>['jobs']>[number];
 
-/** Returns the notification for the retry of one run. */
+/** Returns the notification for the retry of one run. Throws unless it has started, so that its dialog keeps the input. */
 function noticeOf(retried: Retried | undefined): Notice {
   const outcome = retried?.outcome;
   const id = retried?.new_instance_id ?? retried?.existing_instance_id ?? '';
-  const link = id === '' ? {} : { link: { href: runAddress(id), text: t.openRun } };
+  const link = id === '' ? undefined : { href: runAddress(id), text: t.openRun };
   if (outcome === 'RETRY_OUTCOME_ACCEPTED')
-    return { text: `${t.runsAgain(1)} ${retried?.message ?? ''}`.trim(), ...link };
-  if (outcome === 'RETRY_OUTCOME_ALREADY_RETRIED') return { text: t.ranAgainBefore, isBad: true, ...link };
-  if (outcome === 'RETRY_OUTCOME_DUPLICATE_IGNORED') return { text: t.taskWaits, isBad: true, ...link };
-  return { text: retried?.message ?? t.nothingToRun, isBad: true };
+    return { text: `${t.runsAgain(1)} ${retried?.message ?? ''}`.trim(), ...(link && { link }) };
+  if (outcome === 'RETRY_OUTCOME_ALREADY_RETRIED') throw new LinkedError(t.ranAgainBefore, link);
+  if (outcome === 'RETRY_OUTCOME_DUPLICATE_IGNORED') throw new LinkedError(t.taskWaits, link);
+  throw new LinkedError(retried?.message ?? t.nothingToRun, link);
 }
 
 /** Runs one ended run again, without a confirmation. */
@@ -157,22 +154,12 @@ export function runSeveralAgain(
       </>
     ),
     button: t.runAgain,
-    run: async () => {
-      const notices: Notice[] = [];
-      for (const run of runs) {
-        const retried = runAgain(run, { ...extentFor(run), force: force.value && refused.has(run) });
-        notices.push(await retried.catch((error: unknown) => ({ text: errorText(error), isBad: true })));
-      }
-      done();
-      const failures = notices.filter(({ isBad }) => isBad === true);
-      const [first] = failures;
-      if (runs.length === 1) return notices[0];
-      return first === undefined
-        ? { text: t.runsAgain(runs.length) }
-        : {
-            text: `${t.runsAgain(runs.length - failures.length)} ${t.notRun(failures.length)}: ${first.text}`,
-            isBad: true,
-          };
+    run: (_consent, progress) => {
+      const again = (run: Run): Promise<Notice> =>
+        runAgain(run, { ...extentFor(run), force: force.value && refused.has(run) });
+      const [only] = runs.length === 1 ? runs : [];
+      const steps = stepsOfEach(runs, (run) => again(run).then(() => 'changed'));
+      return (only ? again(only) : runSteps(progress, runs.length, steps, t.runsAgain)).finally(done);
     },
   });
 }

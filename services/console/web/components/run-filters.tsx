@@ -129,7 +129,7 @@ export function Filters({ queues, first }: { queues: readonly Queue[]; first: Ru
         <Field name="group" label={t.group} values={queues.map((queue) => queue.node_group ?? '')} />
         <Field name="key" label={t.limitKey} />
         <Field name="worker" label={t.worker} />
-        <Field name="took" label={t.failures.tookAtLeast} hint={t.failures.durationHint} />
+        <Field name="took" label={t.failures.tookAtLeast} hint={t.failures.durationHint} problemOf={durationProblem} />
         {chosen === 'failed' && <FailureStateSelect />}
         <TimeRangeSelect />
         {(query.has('text') || group !== null) && (
@@ -153,6 +153,10 @@ export function Filters({ queues, first }: { queues: readonly Queue[]; first: Ru
       )}
     </div>
   );
+}
+
+function durationProblem(text: string): string {
+  return text === '' || parseDuration(text) !== undefined ? '' : t.badDuration(t.failures.tookAtLeast, text);
 }
 
 function FailureStateSelect(): JSX.Element {
@@ -219,11 +223,14 @@ export function Field(props: {
   values?: readonly string[];
   hint?: string;
   isSearch?: boolean;
+  /** Returns why a text is no value of the filter, or an empty text. */
+  problemOf?: (text: string) => string;
 }): JSX.Element {
   const { name, label, values } = props;
   const value = route.value.query.get(name) ?? '';
   // Keep the typed text in state, so that a render with new data does not reset it.
   const [typed, setTyped] = useState<string | undefined>(undefined);
+  const [problem, setProblem] = useState('');
   return (
     <label class={value === '' ? '' : 'used'}>
       <span>{label}</span>
@@ -236,12 +243,22 @@ export function Field(props: {
         list={values === undefined ? undefined : `values-${name}`}
         data-search={props.isSearch}
         onInput={(event) => setTyped(event.currentTarget.value)}
-        onBlur={() => setTyped(undefined)}
+        aria-invalid={problem !== ''}
+        onBlur={() => problem === '' && setTyped(undefined)}
         onChange={(event) => {
-          setQuery({ [name]: event.currentTarget.value.trim(), before: undefined, after: undefined });
+          const text = event.currentTarget.value.trim();
+          const found = props.problemOf?.(text) ?? '';
+          setProblem(found);
+          if (found !== '') return;
+          setQuery({ [name]: text, before: undefined, after: undefined });
           setTyped(undefined);
         }}
       />
+      {problem !== '' && (
+        <small class="warn" role="alert">
+          {problem}
+        </small>
+      )}
       {values && (
         <datalist id={`values-${name}`}>
           {values.map((each) => (

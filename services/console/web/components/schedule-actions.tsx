@@ -123,7 +123,7 @@ export function ScheduleActions({ schedule, isRow = false }: { schedule: Schedul
   if (schedule.state === 'SCHEDULE_STATE_DELETED') {
     const run = (): void => restore(which, name);
     const main: Action = { label: scheduleTexts.restore, method: 'ScheduleService/RestoreSchedule', group, run };
-    return <ActionBar main={main} isPrimary more={[duplicateAction(schedule.job)]} />;
+    return <ActionBar main={main} isPrimary row={isRow ? name : undefined} more={[duplicateAction(schedule.job)]} />;
   }
   if (num(schedule.ended_at) > 0) return <ActionBar main={duplicateAction(schedule.job)} more={[]} />;
   const runNow: Action = {

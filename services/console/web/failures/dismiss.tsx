@@ -10,6 +10,7 @@ import { call } from '../state/call.ts';
 import type { Request, Run } from '../state/calls.ts';
 import { t } from '../texts/texts.ts';
 import { runsOfAllPages } from './all-pages.ts';
+import { type Effect, pagesOf, runSteps, type Steps, stepsOfEach, stepsOfPages } from '../actions/long-action.ts';
 
 export type DismissFilter = Pick<
   Request<'JobService/DismissFailures'>,
@@ -23,8 +24,7 @@ export function NoteField({ note }: { note: Signal<string> }): JSX.Element {
   );
 }
 
-/** @param dismiss returns the number of the failures that it has dismissed */
-function askToDismiss(runs: readonly Run[], dismiss: (note: string) => Promise<number>): void {
+function askToDismiss(runs: readonly Run[], dismiss: (note: string) => Steps, onDone?: () => void): void {
   if (runs.length === 0) return notify({ text: t.failures.nothingOpen });
   const note = signal('');
   ask({
@@ -37,20 +37,41 @@ function askToDismiss(runs: readonly Run[], dismiss: (note: string) => Promise<n
       </>
     ),
     button: t.failures.dismiss,
-    run: async () => ({ text: t.failures.dismissed(await dismiss(note.value)) }),
+    run: (_consent, progress) =>
+      runSteps(progress, runs.length, dismiss(note.value), t.failures.dismissed).finally(onDone),
+  });
+}
+
+function changeEach(runs: readonly Run[], change: { note: string } | { undo: true }): Steps {
+  return stepsOfEach(runs, async ({ instance_id = '', job }): Promise<Effect> => {
+    const { instances } = await call('JobService/DismissFailures', {
+      instance_id,
+      node_group: job?.node_group ?? '',
+      ...change,
+    });
+    return instances ? 'changed' : 'skipped';
   });
 }
 
 /** Dismisses the failures of these runs after a confirmation. */
 export function dismissRuns(runs: readonly Run[], onDone?: () => void): void {
-  askToDismiss(runs, async (note) => {
-    let count = 0;
-    for (const { instance_id = '', job } of runs) {
-      const answer = await call('JobService/DismissFailures', { instance_id, node_group: job?.node_group ?? '', note });
-      count += answer.instances?.length ?? 0;
-    }
-    onDone?.();
-    return count;
+  askToDismiss(runs, (note) => changeEach(runs, { note }), onDone);
+}
+
+/** Opens the dismissed failures of these runs again after a confirmation. */
+export function undoDismissals(runs: readonly Run[], onDone?: () => void): void {
+  if (runs.length === 0) return notify({ text: t.nothingFits });
+  ask({
+    title: t.failures.reopenTitle(runs.length),
+    body: (
+      <>
+        <Names of={runs} />
+        <p>{t.failures.reopenHelp}</p>
+      </>
+    ),
+    button: t.failures.reopen,
+    run: (_consent, progress) =>
+      runSteps(progress, runs.length, changeEach(runs, { undo: true }), t.failures.reopened).finally(onDone),
   });
 }
 
@@ -61,8 +82,7 @@ export async function dismissAll(groups: readonly string[], filter: DismissFilte
   const found = await runsOfAllPages('JobService/DismissFailures', groups, counting);
   // The user has not confirmed the runs that fail meanwhile.
   const counted = { ...filter, ended_before: justAfterLatest(found, 'ended_at') };
-  askToDismiss(
-    found,
-    async (note) => (await runsOfAllPages('JobService/DismissFailures', groupsOf(found), { ...counted, note })).length,
+  askToDismiss(found, (note) =>
+    stepsOfPages(pagesOf('JobService/DismissFailures', groupsOf(found), { ...counted, note })),
   );
 }

@@ -5,9 +5,9 @@ import { call } from '../state/call.ts';
 import type { Run } from '../state/calls.ts';
 import { t } from '../texts/texts.ts';
 import { runsOfAllPages } from './all-pages.ts';
+import { type Effect, pagesOf, runSteps, type Steps, stepsOfEach, stepsOfPages } from '../actions/long-action.ts';
 
-/** @param move returns the number of the runs that it has moved */
-function askToRunNow(runs: readonly Run[], move: () => Promise<number>): void {
+function askToRunNow(runs: readonly Run[], move: () => Steps, onDone?: () => void): void {
   if (runs.length === 0) return notify({ text: t.failures.noBackoffs });
   ask({
     title: t.failures.runNowTitle(runs.length),
@@ -19,21 +19,17 @@ function askToRunNow(runs: readonly Run[], move: () => Promise<number>): void {
       </>
     ),
     button: t.runNow,
-    run: async () => ({ text: t.failures.movedAhead(await move()) }),
+    run: (_consent, progress) => runSteps(progress, runs.length, move(), t.failures.movedAhead).finally(onDone),
   });
 }
 
 /** Ends the backoffs of these runs after a confirmation. */
 export function runBackoffsNow(runs: readonly Run[], onDone?: () => void): void {
-  askToRunNow(runs, async () => {
-    let count = 0;
-    for (const { instance_id = '', job } of runs) {
-      const answer = await call('JobService/RunBackoffsNow', { instance_id, node_group: job?.node_group ?? '' });
-      count += answer.instances?.length ?? 0;
-    }
-    onDone?.();
-    return count;
-  });
+  const move = async ({ instance_id = '', job }: Run): Promise<Effect> => {
+    const { instances } = await call('JobService/RunBackoffsNow', { instance_id, node_group: job?.node_group ?? '' });
+    return instances ? 'changed' : 'skipped';
+  };
+  askToRunNow(runs, () => stepsOfEach(runs, move), onDone);
 }
 
 /** Counts the runs in a backoff that match a filter, and ends their backoffs after a confirmation. */
@@ -42,5 +38,5 @@ export async function runAllBackoffsNow(
   filter: { task_id: string; type: string },
 ): Promise<void> {
   const found = await runsOfAllPages('JobService/RunBackoffsNow', groups, { ...filter, dry_run: true });
-  askToRunNow(found, async () => (await runsOfAllPages('JobService/RunBackoffsNow', groupsOf(found), filter)).length);
+  askToRunNow(found, () => stepsOfPages(pagesOf('JobService/RunBackoffsNow', groupsOf(found), filter)));
 }

@@ -34,6 +34,12 @@ function requestOf(job: Job, needsSpread: boolean): object {
   };
 }
 
+/** Whether an expression fires only on some weekdays. With six or more fields, the seconds come first. */
+function namesWeekdays(expression = ''): boolean {
+  const fields = expression.trim().split(/\s+/);
+  return !['*', '?'].includes(fields[fields.length > 5 ? 5 : 4] ?? '*');
+}
+
 /** Examples of cron expressions, and the next fire times of the draft as the cluster computes them. */
 export function CronPreview(): JSX.Element {
   const { draft, problems } = useForm();
@@ -62,6 +68,7 @@ export function CronPreview(): JSX.Element {
   return (
     <>
       <Words job={job} />
+      {job.calendar?.name && namesWeekdays(job.cron_expression) && <p class="hint wide">{t.calendarOnlyCloses}</p>}
       <div class={`preview wide ${preview.isFor === key ? '' : 'old'}`} aria-live="polite">
         <span class="label">{t.nextTimes}</span>
         {failure !== undefined && !problems.some(({ text }) => text === failure) && <p class="warn">{failure}</p>}

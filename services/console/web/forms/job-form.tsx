@@ -10,7 +10,7 @@ import { isRecurring } from './field-table.ts';
 import { focusInput, FormContext, type FormState, ignoreEnter, useForm } from './form-state.ts';
 import { Note } from './inputs.tsx';
 import { useLeaveGuard } from './leave-guard.tsx';
-import { type Problem, problemOfRefusal, problemsOf } from './problems.ts';
+import { type Problem, inputOfRefusal, problemsOf } from './problems.ts';
 import { Card, Folded, FoldedSections, Inputs } from './sections.tsx';
 import { isSame, type Values, withValue } from './values.ts';
 import '../style/forms.css';
@@ -61,7 +61,7 @@ function useDraft({ start, isEdit = false }: JobFormProps): FormState & {
       if (found.length === 0) found = [(await action()) ?? []].flat();
     } catch (error) {
       found = [
-        error instanceof CallError ? problemOfRefusal(error.failure, draft) : { path: '', text: errorText(error) },
+        { path: error instanceof CallError ? inputOfRefusal(error.failure, draft) : '', text: errorText(error) },
       ];
     }
     isRunning.current = false;

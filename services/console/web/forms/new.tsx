@@ -74,7 +74,7 @@ function NewJob(props: { start: Values }): JSX.Element {
     const { result = {} } = await call('JobService/SubmitJob', {
       job: { ...job, instance_id: sent.current?.id ?? '' },
     });
-    if (result.outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED') return { path: 'task_id', text: t.taskWaits };
+    if (result.outcome === 'SUBMIT_OUTCOME_DUPLICATE_IGNORED') return { path: 'task_id', text: t.taskTaken };
     releaseGuard();
     const isStored = result.outcome === 'SUBMIT_OUTCOME_STORED_LOCALLY';
     notify({ text: isStored ? f.storedLocally : isRecurring(draft) ? f.scheduleMade : f.jobMade });

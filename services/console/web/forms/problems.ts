@@ -108,10 +108,10 @@ const spellings: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Finds the input that a refusal of the cluster is about: the first one that its message names. */
-export function problemOfRefusal({ code, reason, message }: Failure, draft: Values): Problem {
-  if (reason === 'CRON_INVALID') return { path: 'cron_expression', text: message };
-  if (reason === 'NOT_PERMITTED' && /\bgroup\b/.test(message)) return { path: 'node_group', text: message };
-  if (code !== 'invalid_argument' && code !== 'not_found') return { path: '', text: message };
+export function inputOfRefusal({ code, reason, message }: Failure, draft: Values): string {
+  if (reason === 'CRON_INVALID') return 'cron_expression';
+  if (reason === 'NOT_PERMITTED' && /\bgroup\b/.test(message)) return 'node_group';
+  if (code !== 'invalid_argument' && code !== 'not_found') return '';
   const dotted = message.replaceAll(/"(?:[^"\\]|\\.)*"/g, '').replaceAll(/\[(\d+)\]/g, '.$1');
   const base = /\(in (workflow\S*job)\)$/.exec(dotted)?.[1]?.concat('.') ?? '';
   const spelled = spellings.reduce((text, [words, path]) => text.replace(words, path), dotted);
@@ -121,7 +121,7 @@ export function problemOfRefusal({ code, reason, message }: Failure, draft: Valu
     const around = paths.findLast((path) => named.startsWith(`${path}.`));
     const inside = paths.find((path) => path.startsWith(named));
     const path = around !== undefined && `${around}.` === named ? around : (inside ?? around);
-    if (path !== undefined) return { path, text: message };
+    if (path !== undefined) return path;
   }
-  return { path: base && `${base}_kind`, text: message };
+  return base && `${base}_kind`;
 }

@@ -4,7 +4,7 @@ import { type ChangedField, changedFields } from '../../../../shared/job/changed
 import { formatCount, shortened } from '../format.ts';
 import { fromBase64, textOfBytes } from '../payload.ts';
 import { call } from '../state/call.ts';
-import type { Job, Schedule } from '../state/calls.ts';
+import type { Job, Response, Schedule } from '../state/calls.ts';
 import { num } from '../state/calls.ts';
 import { useWatch } from '../state/live.ts';
 import { t } from '../texts/texts.ts';
@@ -13,6 +13,8 @@ import { Time } from '../components/text.tsx';
 import { SideBySide } from './side-by-side.tsx';
 import { listAt, valueAt, type Values, withValue } from './values.ts';
 import { changeTexts } from '../texts/change-texts.ts';
+
+type Version = NonNullable<Response<'ScheduleService/ListScheduleVersions'>['versions']>[number];
 
 /** Decodes the payload of a job to text, for comparison. */
 function withTextPayload({ payload = '', ...job }: Job): object {
@@ -81,56 +83,87 @@ function ScriptChange(props: { label: string; from: string; to: string; isOpen: 
   );
 }
 
+function DeletedTag({ at }: { at: number }): JSX.Element {
+  return (
+    <span class="tag">
+      {t.scheduleStates.DELETED} <Time at={at} />
+    </span>
+  );
+}
+
+/** Asks whether to go back to the version at an index of the list. */
+function askToGoBack(
+  which: { node_group: string; task_id: string },
+  versions: readonly Version[],
+  index: number,
+): void {
+  const [current = {}, chosen = {}] = [versions[0], versions[index]];
+  const values = new Set(versions.slice(0, index).flatMap((each) => each.changed_values ?? []));
+  ask({
+    title: t.backTitle(which.task_id),
+    body: (
+      <Changes
+        before={current.job ?? {}}
+        after={chosen.job ?? {}}
+        isOpen
+        values={[...values]}
+        note={changeTexts.valueRestored}
+      />
+    ),
+    button: t.backToThis,
+    run: async () => {
+      const numbers = { version: num(current.version), restore_version: num(chosen.version) };
+      const { warnings = [] } = await call('ScheduleService/UpdateSchedule', { ...which, ...numbers });
+      return { text: [t.saved, ...warnings].join(' · ') };
+    },
+  });
+}
+
 /** Version history of a schedule, with authors and a button to revert. */
 export function VersionList({ schedule }: { schedule: Schedule }): JSX.Element | null {
   const { node_group: group = '', task_id: task = '' } = schedule.job ?? {};
   const which = { node_group: group, task_id: task };
   const found = useWatch('ScheduleService/ListScheduleVersions', which);
   const versions = found.data?.versions ?? [];
-  const [current] = versions;
-  if (current?.job === undefined || versions.length < 2) return null;
-  const now = current.job;
-  const goBack = (job: Job, index: number): void => {
-    const values = new Set(versions.slice(0, index).flatMap((each) => each.changed_values ?? []));
-    ask({
-      title: t.backTitle(task),
-      body: <Changes before={now} after={job} isOpen values={[...values]} note={changeTexts.valueRestored} />,
-      button: t.backToThis,
-      run: async () => {
-        const numbers = { version: num(current.version), restore_version: num(versions[index]?.version) };
-        const { warnings = [] } = await call('ScheduleService/UpdateSchedule', { ...which, ...numbers });
-        return { text: [t.saved, ...warnings].join(' · ') };
-      },
-    });
-  };
+  if (versions.length === 0) return found.failure ? <p class="hint">{t.noVersions}</p> : null;
   return (
     <section aria-label={t.versions}>
       <ol class="versions">
-        {versions.map(({ version, created_at: at, caller = '', job = {}, changed_values: values = [] }, i) => {
-          const before = versions[i + 1]?.job;
-          return (
-            <li key={version}>
-              <span class="soft">{formatCount(num(version))}</span>
-              <Time at={num(at)} />
-              <span>{caller}</span>
-              {before === undefined ? (
-                <span class="soft">{i === versions.length - 1 ? t.firstVersion : ''}</span>
-              ) : (
-                <Changes before={before} after={job} isOpen={i === 0} values={values} note={changeTexts.valueChanged} />
-              )}
-              {i > 0 && (
-                <ActionButton
-                  method="ScheduleService/UpdateSchedule"
-                  group={group}
-                  class="small"
-                  onClick={() => goBack(job, i)}
-                >
-                  {t.backToThis}…
-                </ActionButton>
-              )}
-            </li>
-          );
-        })}
+        {versions.map(
+          ({ version, created_at: at, caller = '', job = {}, changed_values: values = [], deleted_at: deleted }, i) => {
+            const before = versions[i + 1]?.job;
+            return (
+              <li key={version}>
+                <span class="soft">{formatCount(num(version))}</span>
+                <Time at={num(at)} />
+                <span>
+                  {caller} {deleted && <DeletedTag at={num(deleted)} />}
+                </span>
+                {before === undefined ? (
+                  <span class="soft">{i === versions.length - 1 ? t.firstVersion : ''}</span>
+                ) : (
+                  <Changes
+                    before={before}
+                    after={job}
+                    isOpen={i === 0}
+                    values={values}
+                    note={changeTexts.valueChanged}
+                  />
+                )}
+                {i > 0 && num(schedule.ended_at) === 0 && (
+                  <ActionButton
+                    method="ScheduleService/UpdateSchedule"
+                    group={group}
+                    class="small"
+                    onClick={() => askToGoBack(which, versions, i)}
+                  >
+                    {t.backToThis}…
+                  </ActionButton>
+                )}
+              </li>
+            );
+          },
+        )}
       </ol>
     </section>
   );

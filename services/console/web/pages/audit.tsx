@@ -6,12 +6,12 @@ import { type CsvColumn, csvTime, csvZone, saveCsv } from '../save-csv.ts';
 import { Field, FilterForm, TimeRangeSelect, timesOf } from '../components/run-filters.tsx';
 import { Time } from '../components/text.tsx';
 import { addressOf, route, runAddress, scheduleAddress, setQuery } from '../state/address.ts';
-import { num, type Request, type Response } from '../state/calls.ts';
+import { type AuditEntry as Entry, num, type Request } from '../state/calls.ts';
 import { useWatch } from '../state/live.ts';
 import { t } from '../texts/texts.ts';
-import { fieldsOf } from './changed-fields.ts';
-
-type Entry = NonNullable<Response<'AdminService/ListAudit'>['entries']>[number];
+import { denialReason } from '../state/session.ts';
+import { sentenceOf } from './change-sentence.ts';
+import { fieldsOf, parseValue } from './changed-fields.ts';
 
 function filterOf(query: URLSearchParams): Request<'AdminService/ListAudit'> {
   const text = (name: string): string => query.get(name) ?? '';
@@ -39,13 +39,13 @@ const plainCsvFields = [
   'message',
 ] as const;
 
-/** Maximum fields shown for a change. Larger changes are only in the raw view. */
-const maxShownFields = 6;
+/** Maximum fields shown for a change. The others are only in the raw view. */
+const maxShownFields = 12;
 
 function Fields({ entry }: { entry: Entry }): JSX.Element | null {
-  const { old_value: before = '', new_value: after = '' } = entry;
-  const fields = fieldsOf(before, after);
-  if (fields.length === 0 || fields.length > maxShownFields) return null;
+  const all = fieldsOf(entry);
+  const fields = all.slice(0, maxShownFields);
+  if (fields.length === 0) return null;
   const hasBefore = fields.some((field) => field.before !== '');
   const hasAfter = fields.some((field) => field.after !== '');
   return (
@@ -67,6 +67,11 @@ function Fields({ entry }: { entry: Entry }): JSX.Element | null {
             {hasAfter && <td>{shortened(field.after, 200) || (hasBefore ? '–' : '')}</td>}
           </tr>
         ))}
+        {all.length > fields.length && (
+          <tr>
+            <td colSpan={3}>{t.andMore(all.length - fields.length)}</td>
+          </tr>
+        )}
       </tbody>
     </table>
   );
@@ -83,23 +88,10 @@ function RawEntry({ entry }: { entry: Entry }): JSX.Element {
   );
 }
 
-/** Describes an entry as a sentence that follows the caller's name. */
-function sentenceOf(entry: Entry): string {
-  const { method = '', target = '', node_group: group = '', jobs, reason } = entry;
-  const words = t.changes[method];
-  const name = method === 'SubmitJobs' ? t.submitted : (words?.name ?? method);
-  if (num(jobs) > 0 && reason !== undefined) return t.wasRefused(num(jobs), name);
-  if (num(jobs) > 0) return method === 'SubmitJobs' ? t.didSubmit(num(jobs), group) : t.didCall(num(jobs), name);
-  const what = { target: target, group: group, isJob: target !== '' };
-  if (words === undefined) return [method, what.target, what.group].filter(Boolean).join(' ');
-  return (reason === undefined ? words.done(what) : words.failed(what)).trim();
-}
-
 /** Returns the URL of the changed object, if it has a page. */
 function addressOfChanged({ method = '', target = '', node_group: group = '' }: Entry): string | undefined {
   if (target === '') return undefined;
-  if (method.endsWith('Schedule') || method === 'SubmitJob')
-    return method === 'DeleteSchedule' ? undefined : scheduleAddress(group, target);
+  if (method.endsWith('Schedule') || method === 'SubmitJob') return scheduleAddress(group, target);
   const isId = /^[0-9a-f]{8}-[0-9a-f-]{27}$/.test(target);
   return isId &&
     [
@@ -121,6 +113,7 @@ function Change({ entry }: { entry: Entry }): JSX.Element {
   const { at, caller, address, message = '', reason } = entry;
   const href = addressOfChanged(entry);
   const sentence = sentenceOf(entry);
+  const { cause } = parseValue(entry.new_value);
   return (
     <li class={reason === undefined ? '' : 'bad'} data-row>
       <Time at={num(at)} />
@@ -134,6 +127,12 @@ function Change({ entry }: { entry: Entry }): JSX.Element {
             </a>
           )}{' '}
           {href === undefined ? sentence : <a href={href}>{sentence}</a>}
+          {typeof cause === 'string' && (
+            <>
+              {' · '}
+              <a href={addressOf('runs', { state: 'failed', cause, group: entry.node_group })}>{t.ofOneCause}</a>
+            </>
+          )}
         </p>
         {message !== '' && <p class="warn">{message}</p>}
         <Fields entry={entry} />
@@ -175,6 +174,8 @@ function saveChanges(request: Request<'AdminService/ListAudit'>): void {
       ['at', ({ at }) => csvTime(at)],
       ...plainCsvFields.map((name): CsvColumn<Entry> => [name, (entry) => entry[name]]),
       ['jobs', ({ jobs }) => num(jobs)],
+      ['run_count', ({ run_count: count }) => num(count)],
+      ['task_ids', ({ task_ids: tasks = [] }) => tasks.join(', ')],
       csvZone,
     ],
   });
@@ -182,6 +183,17 @@ function saveChanges(request: Request<'AdminService/ListAudit'>): void {
 
 /** Page of the audit trail. */
 export function Audit(): JSX.Element {
+  const denial = denialReason('AdminService/ListAudit');
+  if (denial === undefined) return <ChangeList />;
+  return (
+    <div class="empty">
+      <h1>{t.pages.audit}</h1>
+      <p>{denial}</p>
+    </div>
+  );
+}
+
+function ChangeList(): JSX.Element {
   const { query } = route.value;
   const key = query.toString();
   const request = useMemo(() => filterOf(query), [key]);
@@ -196,7 +208,7 @@ export function Audit(): JSX.Element {
       </header>
       <div class="filters">
         <FilterForm>
-          <Field name="target" label={t.changedWhat} isSearch />
+          <Field name="target" label={t.changedWhat} hint={t.changedWhatHint} isSearch />
           <Field name="caller" label={t.caller} />
           <KindFilter />
           <Field name="group" label={t.group} />
@@ -213,7 +225,7 @@ export function Audit(): JSX.Element {
           <>
             {entries.length === 0 ? (
               <div class="empty">
-                <h2>{t.noChanges}</h2>
+                <h2>{next === '' ? t.noChanges : t.nothingOnPage}</h2>
               </div>
             ) : (
               <ol class="audit" aria-label={t.pages.audit}>

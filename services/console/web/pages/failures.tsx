@@ -74,11 +74,14 @@ export function Failures(): JSX.Element {
     queues.filter((queue) => !filter.node_group || queue.node_group === filter.node_group),
   );
   const found = isSearching && newest.data !== undefined && !newest.isOld ? newest : all;
+  const { causes: listed = [], more: unlisted, searched_after: unread } = all.data ?? {};
+  const isSettled =
+    !isSearching && num(unlisted) + num(unread) === 0 && listed.every((cause) => openCount(cause) === 0);
   return (
     <>
       <header class="page-head">
         <h1>{t.pages.failures}</h1>
-        <ActionBar main={again} more={[dismiss]} />
+        {!isSettled && <ActionBar main={again} more={[dismiss]} />}
       </header>
       <div class="filters">
         <FilterForm>
@@ -171,7 +174,7 @@ function CauseRow({ cause, filter }: { cause: Cause; filter: Filter }): JSX.Elem
       </span>
       <span class="row-actions">
         {cause.parent === undefined ? (
-          <ActionControl action={again} class="small" />
+          openCount(cause) > 0 && <ActionControl action={again} class="small" />
         ) : (
           <a class="button small" title={t.search.ofParts} href={runAddress(cause.parent)}>
             {t.openRun}

@@ -144,3 +144,34 @@ function LimitFields({ labels, typed, hint }: { labels: Typed; typed: Typed; hin
     </>
   );
 }
+
+/** Opens the dialog for the limits of a job type, which replace those that its workers declare. */
+export function askTypeLimits({ node_group: group = '', limits }: Queue, type: string): void {
+  const labels = { max_running: t.limitNames.max_running, starts_per_second: t.limitNames.starts_per_second };
+  const names = ['max_running', 'starts_per_second'] as const;
+  const before = textsOf(limits?.types?.[type], names);
+  const typed = { ...before };
+  const requireUnchanged = overwriteGuard(before, labels);
+  ask({
+    title: t.limitsTitle(type),
+    body: (
+      <div class="job-form">
+        <LimitFields labels={labels} typed={typed} hint={t.typeRules.emptyLimit} />
+      </div>
+    ),
+    button: t.save,
+    run: async () => {
+      const sent = names.filter((field) => typed[field] !== before[field]);
+      if (sent.length === 0) return { text: t.nothingChanged };
+      const expected = (await call('AdminService/ListQueues', { node_group: group })).queues?.[0]?.limits ?? {};
+      requireUnchanged(textsOf(expected.types?.[type], names), sent);
+      const types = { [type]: Object.fromEntries(sent.map((field) => [field, limitOf(typed[field])])) };
+      await call('AdminService/SetGroupLimits', {
+        node_group: group,
+        limits: { types },
+        expected_limits: expected as object,
+      });
+      return { text: t.saved };
+    },
+  });
+}

@@ -5,7 +5,7 @@ import { PasswordField } from '../components/password-field.tsx';
 import { Command } from '../components/text.tsx';
 import { addressOf, route } from '../state/address.ts';
 import { call, send } from '../state/call.ts';
-import { type Session, session, denialReason } from '../state/session.ts';
+import { type Session, session, sessionEnd, denialReason } from '../state/session.ts';
 import { t } from '../texts/texts.ts';
 import { askNewUser } from './user-form.tsx';
 
@@ -27,7 +27,11 @@ export function Login(): JSX.Element {
     setState({ isBusy: true, failure: '' });
     const { name, password, token } = given;
     try {
-      session.value = (await send('POST', 'session', withToken ? { token } : { name, password })) as Session;
+      session.value = (await send(
+        'POST',
+        'session',
+        withToken ? { token } : { name: name.trim(), password },
+      )) as Session;
       if (withToken) await offerFirstUser();
     } catch (error) {
       setState({ isBusy: false, failure: errorText(error) });
@@ -37,6 +41,7 @@ export function Login(): JSX.Element {
     <main class="login">
       <form onSubmit={(event) => void logIn(event)}>
         <h1>LTS</h1>
+        <SessionEnd />
         <Providers {...offer} />
         {withToken ? (
           <TokenField value={given.token} onChange={(token) => give({ ...given, token })} />
@@ -67,6 +72,14 @@ export function Login(): JSX.Element {
       </form>
     </main>
   );
+}
+
+function SessionEnd(): JSX.Element | null {
+  return sessionEnd.value === 'refusal' ? (
+    <p class="warn" role="status">
+      {t.sessionOver}
+    </p>
+  ) : null;
 }
 
 function useLoginOptions(): LoginOptions {

@@ -131,7 +131,7 @@ function Drain({ node }: { node: Node }): JSX.Element | null {
       },
     });
   return (
-    <ActionButton method="AdminService/DrainNode" class="small" onClick={start}>
+    <ActionButton method="AdminService/DrainNode" group={node.node_group ?? ''} class="small" onClick={start}>
       {isDrained ? t.undrain : t.drain}
     </ActionButton>
   );

@@ -11,7 +11,15 @@ import type { StateName } from '../components/state.tsx';
 import { addressOf, route, setQuery } from '../state/address.ts';
 import { num, type Response } from '../state/calls.ts';
 import { useWatch } from '../state/live.ts';
-import { failedStates, blockingReasons, progressOf, type Refused, type Rerun, startRuns } from '../state/reruns.ts';
+import {
+  failedStates,
+  blockingReasons,
+  progressOf,
+  type Refused,
+  type Rerun,
+  startRuns,
+  stopRuns,
+} from '../state/reruns.ts';
 import { t } from '../texts/texts.ts';
 
 /** States of the new runs for each filter choice, by its name in the URL. */
@@ -175,7 +183,14 @@ function RefusedRetries({ refused }: { refused: Refused }): JSX.Element | null {
 /** Shows the retries that are still to be started, by this browser or by any other that continues. */
 function RemainingRetries({ rerun, left, refused }: { rerun: Rerun; left: number; refused: Refused }): JSX.Element {
   if (progressOf.value.get(rerun.since)?.state === 'starting')
-    return <p class="hint">{t.rerun.starting(formatCount(left))}</p>;
+    return (
+      <p class="hint">
+        {t.rerun.starting(formatCount(left))}{' '}
+        <button type="button" class="small" onClick={() => stopRuns(rerun)}>
+          {t.stop}
+        </button>
+      </p>
+    );
   // Carry over only TASK_WAITS. All other refused jobs are tried once more.
   const { TASK_WAITS: waiting = 0 } = refused;
   const goOn = (): void =>

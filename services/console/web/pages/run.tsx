@@ -27,6 +27,7 @@ import { FailureFacts } from '../failures/failure-state.tsx';
 import { RunActions } from '../actions/run-action-bar.tsx';
 import { shownTaskId } from '../../../../shared/job/names/shown-task-id.ts';
 import { escapeInvisible } from '../format.ts';
+import { handledRunOf } from '../../../../shared/definitions/failure.ts';
 
 /** Page of one run: wait causes, attempts, log and actions. */
 export function Run({ id }: { id: string }): JSX.Element {
@@ -34,6 +35,7 @@ export function Run({ id }: { id: string }): JSX.Element {
     instance_id: id,
     with_steps: true,
     with_parts: true,
+    with_links: true,
     follow_submit: true,
   });
   return (
@@ -140,11 +142,7 @@ function Facts({ run, outer = [] }: { run: RunData; outer: readonly RunData[] | 
           <a href={runAddress(run.parent)}>{nameOfRuns(outer) || t.openRun}</a>
         </Fact>
       )}
-      {run.retried_as !== undefined && (
-        <Fact name={t.ranAgainAs}>
-          <a href={runAddress(run.retried_as)}>{t.openRun}</a>
-        </Fact>
-      )}
+      <LinkedRuns run={run} />
       <Fact name={t.otherRuns}>
         <a href={addressOf('runs', { task, group })}>{t.sameTask}</a>
       </Fact>
@@ -159,6 +157,28 @@ function Facts({ run, outer = [] }: { run: RunData; outer: readonly RunData[] | 
         <CopyButton text={id} />
       </Fact>
     </dl>
+  );
+}
+
+/** Links to the runs that this one follows from or leads to. */
+function LinkedRuns({ run }: { run: RunData }): JSX.Element {
+  const links = [
+    [t.retryOf, run.retry_of],
+    [t.ranAgainAs, run.retried_as],
+    [t.handles, handledRunOf(run.job?.task_id ?? '')],
+    [t.handledBy, run.handled_by],
+  ] as const;
+  return (
+    <>
+      {links.map(
+        ([name, id]) =>
+          id !== undefined && (
+            <Fact key={name} name={name}>
+              <a href={runAddress(id)}>{t.openRun}</a>
+            </Fact>
+          ),
+      )}
+    </>
   );
 }
 

@@ -4,7 +4,7 @@ import { formatCount } from '../format.ts';
 import { ActionButton, confirmedActionCount } from '../components/dialog.tsx';
 import { Filters, filterOf, hasFilter } from '../components/run-filters.tsx';
 import { RunListActions } from '../actions/run-list-actions.tsx';
-import { dismissRuns } from '../failures/dismiss.tsx';
+import { dismissRuns, undoDismissals } from '../failures/dismiss.tsx';
 import { failureStateOf } from '../failures/failure-state.tsx';
 import { runBackoffsNow } from '../failures/run-backoffs.tsx';
 import { cancelRuns, runSeveralAgain } from '../components/run-actions.tsx';
@@ -123,6 +123,7 @@ function SelectionBar({
   const live = runs.filter(isLive);
   const ended = runs.filter((run) => !isLive(run));
   const open = ended.filter((run) => failureStateOf(run) === 'OPEN');
+  const dismissed = ended.filter((run) => failureStateOf(run) === 'DISMISSED');
   const inBackoff = live.filter((run) => failureStateOf(run) === 'RETRYING');
   return (
     <div class="picked" role="region" aria-label={t.picked(runs.length)}>
@@ -135,6 +136,11 @@ function SelectionBar({
       {open.length > 0 && (
         <ActionButton method="JobService/DismissFailures" onClick={() => dismissRuns(open, clear)}>
           {t.failures.dismiss} ({open.length})
+        </ActionButton>
+      )}
+      {dismissed.length > 0 && (
+        <ActionButton method="JobService/DismissFailures" onClick={() => undoDismissals(dismissed, clear)}>
+          {t.failures.reopen} ({dismissed.length})
         </ActionButton>
       )}
       {inBackoff.length > 0 && (

@@ -9,16 +9,13 @@ import { RunTable } from '../components/run-table.tsx';
 import { type Column, Table } from '../components/table.tsx';
 import { chosenOrder, type Sorting, SortSelect } from '../lists/sort.tsx';
 import { useWholeList } from '../lists/whole-list.ts';
-import { addressOf, route, toSegment } from '../state/address.ts';
+import { addressOf, route, typeAddress } from '../state/address.ts';
 import { num, type TypeNumbers } from '../state/calls.ts';
 import { useWatch } from '../state/live.ts';
 import { t } from '../texts/texts.ts';
 import { CauseList, NoMatches } from './failures.tsx';
-
-/** Returns the URL of a type. All names get the prefix "=", because the default type has an empty one. */
-export function typeAddress(group: string, type: string): string {
-  return `types/${toSegment(group)}/${toSegment(`=${type}`)}`;
-}
+import { ActionBar } from '../actions/action-bar.tsx';
+import { isTypePaused, typeActions, TypeRules } from './type-rules.tsx';
 
 function failuresOf({ numbers }: TypeNumbers): number {
   return num(numbers?.failed) + num(numbers?.lost);
@@ -172,16 +169,19 @@ export function Type({ group, type }: { group: string; type: string }): JSX.Elem
   }).data;
   const runs = useWatch('AdminService/ListInstances', { node_group: group, type, page_size: 12, with_steps: true });
   const causes = failures?.causes ?? [];
+  const [queue = { node_group: group }] = useWatch('AdminService/ListQueues', { node_group: group }).data?.queues ?? [];
+  const name = type || 'default';
+  const [pause, limits] = typeActions(queue, name);
   return (
     <>
       <header class="page-head">
         <h1>
           <span class="name">{formatType(type)}</span> <span class="soft">{group}</span>
+          {isTypePaused(queue, name) && <small class="warn">{t.typeRules.paused}</small>}
         </h1>
-        <a class="button" href={addressOf('new', { type, group })}>
-          {t.pages.new}
-        </a>
+        <ActionBar main={pause} more={[limits, { label: t.pages.new, href: addressOf('new', { type, group }) }]} />
       </header>
+      <TypeRules queue={queue} type={name} />
       <History group={group} type={type} />
       {causes.length > 0 && (
         <section>

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { ask } from '../components/dialog.tsx';
 import { TextField } from '../components/field.tsx';
 import { PasswordField } from '../components/password-field.tsx';
-import { type ChosenRights, toChoice, toRoles } from '../rights.ts';
+import { type ChosenRights, toChoice, toRoles, withKind } from '../rights.ts';
 import { call } from '../state/call.ts';
 import type { Response } from '../state/calls.ts';
 import { t } from '../texts/texts.ts';
@@ -38,12 +38,17 @@ export function askNewUser({ isFirst = false } = {}): void {
 }
 
 /** Opens the dialog that edits a user. */
-export function askEditUser({ name = '', roles = [] }: User): void {
+export function askEditUser({ name = '', roles = [] }: User, isLastAdministrator: boolean): void {
   const chosen: UserFormValues = { name, password: '', ...toChoice(roles) };
   const requireUnchanged = overwriteGuard({ roles: roles.join(' ') }, { roles: t.rights });
   ask({
     title: t.changeUserTitle(name),
-    body: <UserFields chosen={chosen} isNew={false} />,
+    body: (
+      <>
+        {isLastAdministrator && <p class="warn">{t.lastAdministrator(name)}</p>}
+        <UserFields chosen={chosen} isNew={false} />
+      </>
+    ),
     button: t.save,
     run: async () => {
       const change = toRoles(chosen);
@@ -98,7 +103,7 @@ function RightsFields(props: { shown: ChosenRights; onChange: (change: Partial<C
               type="radio"
               name="rights"
               checked={shown.kind === kind}
-              onChange={() => onChange(kind === 'exact' ? { kind, roles: toRoles(shown).join(' ') } : { kind })}
+              onChange={() => onChange(withKind(shown, kind))}
             />
             {t.rightsNames[kind]}
           </label>

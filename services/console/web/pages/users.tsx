@@ -8,7 +8,7 @@ import { toChoice } from '../rights.ts';
 import { call } from '../state/call.ts';
 import { num } from '../state/calls.ts';
 import { useWatch } from '../state/live.ts';
-import { denialReason } from '../state/session.ts';
+import { denialReason, session } from '../state/session.ts';
 import { t } from '../texts/texts.ts';
 import { askEditUser, askNewUser, type User } from './user-form.tsx';
 
@@ -22,12 +22,23 @@ function Rights({ roles = [] }: User): JSX.Element {
   );
 }
 
-function Buttons({ user }: { user: User }): JSX.Element {
+function isAdministrator({ roles = [] }: User): boolean {
+  return roles.includes('administer') || roles.includes('administer:*');
+}
+
+function Buttons({ user, all }: { user: User; all: readonly User[] }): JSX.Element {
   const { name = '' } = user;
+  const isLast = isAdministrator(user) && all.filter(isAdministrator).length === 1;
   const remove = (): void =>
     ask({
       title: t.deleteUserTitle(name),
-      body: <p>{t.deleteUserHelp}</p>,
+      body: (
+        <>
+          <p>{t.deleteUserHelp}</p>
+          {name === session.value?.name && <p class="warn">{t.ownAccount}</p>}
+          {isLast && <p class="warn">{t.lastAdministrator(name)}</p>}
+        </>
+      ),
       button: t.delete,
       isDangerous: true,
       run: async () => {
@@ -38,17 +49,17 @@ function Buttons({ user }: { user: User }): JSX.Element {
   return (
     <ActionBar
       row={name}
-      main={{ label: t.changeUser, method: 'UserService/SetUser', run: () => askEditUser(user) }}
+      main={{ label: t.changeUser, method: 'UserService/SetUser', run: () => askEditUser(user, isLast) }}
       more={[{ label: t.delete, icon: 'trash', method: 'UserService/DeleteUser', isDangerous: true, run: remove }]}
     />
   );
 }
 
-const columns: () => Column<User>[] = () => [
+const columns = (all: readonly User[]): Column<User>[] => [
   { name: 'task', title: t.userName, cell: ({ name = '' }) => name },
   { name: 'rights', title: t.rights, cell: (user) => <Rights {...user} /> },
   { name: 'when', title: t.changed, cell: (user) => <Time at={num(user.changed_at)} /> },
-  { name: 'actions', title: '', cell: (user) => <Buttons user={user} /> },
+  { name: 'actions', title: '', cell: (user) => <Buttons user={user} all={all} /> },
 ];
 
 /** List of the users who log in with a password. */
@@ -69,7 +80,13 @@ export function Users(): JSX.Element {
             users.length === 0 ? (
               <p class="hint">{t.nobodyYet}</p>
             ) : (
-              <Table label={t.users} class="users" columns={columns()} rows={users} keyOf={({ name = '' }) => name} />
+              <Table
+                label={t.users}
+                class="users"
+                columns={columns(users)}
+                rows={users}
+                keyOf={({ name = '' }) => name}
+              />
             )
           }
         </Loaded>

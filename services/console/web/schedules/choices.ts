@@ -21,4 +21,5 @@ export const scheduleChoices = (): { name: string; title: string; filter: Filter
   { name: 'suspended', title: t.scheduleStates.SUSPENDED, filter: { state: 'SCHEDULE_STATE_SUSPENDED' } },
   { name: 'next', title: t.search.next, filter: { state: 'SCHEDULE_STATE_ACTIVE', by_next_time: true } },
   { name: 'overdue', title: t.search.overdue, filter: { state: 'SCHEDULE_STATE_ACTIVE', overdue: true } },
+  { name: 'deleted', title: t.scheduleStates.DELETED, filter: { state: 'SCHEDULE_STATE_DELETED' } },
 ];

@@ -1,3 +1,4 @@
+import { computed } from '@preact/signals';
 import type { JSX } from 'preact';
 import { formatCount, formatDuration } from '../format.ts';
 import { Bars } from '../components/bars.tsx';
@@ -9,10 +10,12 @@ import { addressOf, route, scheduleAddress } from '../state/address.ts';
 import { num, type Response } from '../state/calls.ts';
 import { useWatch } from '../state/live.ts';
 import { t } from '../texts/texts.ts';
+import { now } from '../state/time.ts';
 
 type Forecast = NonNullable<Response<'ScheduleService/ForecastSchedules'>['schedules']>[number];
 
 const [quarter, day] = [15 * 60_000, 86_400_000] as const;
+const thisMinute = computed(() => now.value - (now.value % 60_000));
 const days = [0, 1, 2, 3, 4, 5, 6];
 
 const columns = (): Column<Forecast>[] => [
@@ -43,12 +46,11 @@ const columns = (): Column<Forecast>[] => [
 export function DayView(): JSX.Element {
   const { query } = route.value;
   const chosen = Number(query.get('day') ?? 0);
-  const start =
-    chosen === 0 ? Math.floor(Date.now() / quarter) * quarter : new Date().setHours(0, 0, 0, 0) + chosen * day;
+  const start = chosen === 0 ? thisMinute.value : new Date().setHours(0, 0, 0, 0) + chosen * day;
   const found = useWatch('ScheduleService/ForecastSchedules', {
     node_group: query.get('group') ?? '',
-    time_from: start,
-    time_before: start + day,
+    // The tracker's own present keeps the next 24 hours whole, right after a fire too.
+    time_from: chosen === 0 ? 0 : start,
     step: quarter,
     page_size: 200,
   });

@@ -1,5 +1,5 @@
 /** The dialog that runs data periods by their names. */
-import { type Signal, signal } from '@preact/signals';
+import { computed, type Signal, signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { ask, errorText } from '../components/dialog.tsx';
@@ -13,6 +13,7 @@ import { changeTexts } from '../texts/change-texts.ts';
 import { t } from '../texts/texts.ts';
 import { lookOfPeriod } from './period-look.ts';
 import { shownTaskId } from '../../../../shared/job/names/shown-task-id.ts';
+import { runSteps, type Steps, stepsOfEach } from '../actions/long-action.ts';
 
 interface Choice {
   from: string;
@@ -21,6 +22,8 @@ interface Choice {
   again: boolean;
 }
 
+type PlannedPeriod = Period & { runs: boolean; runId: string };
+
 interface Form {
   which: { node_group: string; task_id: string };
   /** Whether the schedule has no times, so that triggers run its periods in place of a backfill. */
@@ -28,7 +31,7 @@ interface Form {
   overlaps: boolean;
   choice: Signal<Choice>;
   /** The periods of the choice, or the text that stands in their place. */
-  preview: Signal<(Period & { runs: boolean; runId: string })[] | string>;
+  preview: Signal<PlannedPeriod[] | string>;
 }
 
 const rangeOf = ({ from, to }: Choice): string => (to.trim() ? `${from}..${to}` : from);
@@ -47,31 +50,36 @@ export function askPeriods({ job = {} }: Schedule, range = ''): void {
     title: changeTexts.periodsTitle(shownTaskId(job)),
     body: <Fields form={form} />,
     button: t.runThem,
-    run: async () => ({ text: changeTexts.periodsRun(await start(form)) }),
+    isReady: computed(() => periodsToRun(form).length > 0),
+    run: (_consent, progress) => runSteps(progress, periodsToRun(form).length, start(form), changeTexts.periodsRun),
   });
 }
 
-/** Starts what the preview has shown, and returns the number of runs. */
-async function start({
-  which,
-  isFollower,
-  choice: { value: choice },
-  preview: { value: shown },
-}: Form): Promise<number> {
-  const periods = typeof shown === 'string' ? [] : shown.filter(({ runs }) => runs);
-  if (periods[0] === undefined) throw new Error(changeTexts.noPeriodRuns);
-  if (isFollower) {
-    for (const { runId, scheduled_time: time } of periods)
+function periodsToRun({ preview: { value: shown } }: Form): PlannedPeriod[] {
+  return typeof shown === 'string' ? [] : shown.filter(({ runs }) => runs);
+}
+
+/** Starts what the preview has shown. */
+async function* start(form: Form): Steps {
+  const {
+    which,
+    isFollower,
+    choice: { value: choice },
+  } = form;
+  const periods = periodsToRun(form);
+  if (isFollower)
+    return yield* stepsOfEach(periods, async ({ runId, scheduled_time: time }) => {
       await call('ScheduleService/TriggerSchedule', { ...which, instance_id: runId, scheduled_time: num(time) });
-    return periods.length;
-  }
+      return 'changed';
+    });
   const request = {
     period: rangeOf(choice),
     again: choice.again,
     at_once: Number(choice.atOnce) || 1,
-    instance_id: periods[0].runId,
+    instance_id: periods[0]?.runId ?? '',
   };
-  return (await call('ScheduleService/BackfillSchedule', { ...which, ...request })).instance_ids?.length ?? 0;
+  const { instance_ids: ids = [] } = await call('ScheduleService/BackfillSchedule', { ...which, ...request });
+  yield ids.map(() => 'changed');
 }
 
 async function readPreview({ which, isFollower }: Form, choice: Choice): Promise<Form['preview']['value']> {

@@ -48,21 +48,26 @@ async function load({ job, last_fire_time: firedAt }: Schedule): Promise<readonl
   return (await call('ScheduleService/GetSchedule', name)).schedule?.last_runs?.slice(0, maxShownRuns) ?? [];
 }
 
-/** Returns the newest run that has ended by itself. Cancelled and discarded ones say nothing about health. */
-function lastVerdict(runs: readonly Run[]): Run | undefined {
-  return runs.find((run) => stateOf(run) === 'SUCCEEDED' || badStates.includes(stateOf(run)));
+/**
+ * Returns the newest run that has ended by itself. Cancelled and discarded ones say nothing about health, nor do those of
+ * a deleted schedule.
+ */
+function lastVerdict(runs: readonly Run[], { former_deleted_at: before, state }: Schedule): Run | undefined {
+  const own =
+    state === 'SCHEDULE_STATE_DELETED' ? [] : runs.filter((run) => num(run.created_at ?? run.ended_at) > num(before));
+  return own.find((run) => stateOf(run) === 'SUCCEEDED' || badStates.includes(stateOf(run)));
 }
 
 export function isFailing(runs: readonly Run[], schedule: Schedule = {}): boolean {
   if (schedule.open_periods) return true;
-  const last = lastVerdict(runs);
+  const last = lastVerdict(runs, schedule);
   return last !== undefined && stateOf(last) !== 'SUCCEEDED';
 }
 
 /** The health of a schedule. It is green only if its last run has done all its work. */
 export function ScheduleMark({ schedule, runs }: { schedule: Schedule; runs: readonly Run[] }): JSX.Element {
   const name = (schedule.state ?? '').replace('SCHEDULE_STATE_', '') as keyof typeof t.scheduleStates;
-  const last = lastVerdict(runs);
+  const last = lastVerdict(runs, schedule);
   if (name !== 'ACTIVE')
     return (
       <Mark

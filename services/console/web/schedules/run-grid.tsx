@@ -10,7 +10,7 @@ import { num, type Period, type Schedule } from '../state/calls.ts';
 import { useWatch } from '../state/live.ts';
 import { changeTexts } from '../texts/change-texts.ts';
 import { t } from '../texts/texts.ts';
-import { inputZone, wallTime } from '../zones.ts';
+import { inputZone, viewerZone, wallTime } from '../zones.ts';
 import { askPeriods } from './period-dialog.tsx';
 import { lookOfPeriod } from './period-look.ts';
 import { openRunPanel, RunPanel } from './run-panel.tsx';
@@ -35,8 +35,9 @@ const lookOfColumn = (column: Column): Look => (column.state ? lookOfPeriod(colu
 export function RunGrid({ schedule }: { schedule: Schedule }): JSX.Element | null {
   const { node_group = '', task_id = '', workflow } = schedule.job ?? {};
   const found = useWatch('ScheduleService/GetRunGrid', { node_group, task_id });
+  const zone = inputZone(schedule.job);
   const columns = ((!found.isOld && found.data?.columns) || []).map((each): Column => {
-    const time = wallTime(num(each.scheduled_time), inputZone(schedule.job)).slice(5).replace('T', ' ');
+    const time = wallTime(num(each.scheduled_time), zone).slice(5).replace('T', ' ');
     return { ...each, label: each.state ? (each.period ?? '') : time };
   });
   const box = useRef<HTMLDivElement>(null);
@@ -60,7 +61,9 @@ export function RunGrid({ schedule }: { schedule: Schedule }): JSX.Element | nul
   return (
     <section>
       <div class="section-head">
-        <h2>{title}</h2>
+        <h2>
+          {title} {zone !== viewerZone() && <small class="soft">{t.timesInZone(zone)}</small>}
+        </h2>
         <Legend columns={columns} />
       </div>
       <div class="run-grid" ref={box} onKeyDown={moveFocus}>

@@ -74,7 +74,7 @@ function Tabs(props: { schedule: ScheduleData; runs: Watched<Response<'AdminServ
   const { schedule, runs } = props;
   const { job = {} } = schedule;
   const { path, query } = route.value;
-  const hasVersions = num(schedule.ended_at) === 0 && num(schedule.version) > 1;
+  const hasVersions = schedule.state === 'SCHEDULE_STATE_DELETED' || num(schedule.version) > 1;
   const titles = {
     runs: t.lastRuns,
     times: t.nextTimes,

@@ -79,6 +79,12 @@ const columns = (failing: ReadonlySet<string> = new Set()): Column<Schedule>[] =
     sort: { name: 'next', keyOf: ({ next_fire_time: at }) => num(at) || undefined },
     cell: (schedule) => {
       const { nextAt: next, isNextSkipped } = summaryOf(schedule);
+      if (num(schedule.ended_at) > 0)
+        return (
+          <span class="soft">
+            {t.scheduleStates.DELETED} <Time at={num(schedule.ended_at)} />
+          </span>
+        );
       if (next === 0) return <span class="soft">{t.noNextTime}</span>;
       return (
         <span class={isOverdue(schedule) ? 'warn' : ''}>
@@ -141,7 +147,7 @@ function List(): JSX.Element {
     text: query.get('text') ?? '',
     ...scheduleChoices().find(({ name }) => name === query.get('state'))?.filter,
   };
-  const isByState = ['state', '-state'].includes(query.get('sort') ?? '');
+  const isByState = filter.state !== 'SCHEDULE_STATE_DELETED' && ['state', '-state'].includes(query.get('sort') ?? '');
   const failing = useWatch(
     'ScheduleService/ListSchedules',
     isByState ? { ...filter, failing: true, page_size: 1_000 } : undefined,

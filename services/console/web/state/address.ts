@@ -71,6 +71,11 @@ export function scheduleAddress(group: string, task: string): string {
   return `schedules/${toSegment(group)}/${toSegment(task)}`;
 }
 
+/** Returns the URL of a type. All names get the prefix "=", because the default type has an empty one. */
+export function typeAddress(group: string, type: string): string {
+  return `types/${toSegment(group)}/${toSegment(`=${type}`)}`;
+}
+
 /** Opens a page. `replace` is for changes of the same page that "back" should skip. */
 export function navigate(to: string, { replace = false }: { replace?: boolean } = {}): void {
   const target = new URL(to, base);

@@ -1,12 +1,26 @@
 import type { Method, Request, Response } from './calls.ts';
 import { narrowAnswer, narrowRequest } from './namespace.ts';
-import { clearSession } from './session.ts';
+import { endSession } from './session.ts';
+import { withoutCommands } from '../plain-text.ts';
+import { t } from '../texts/texts.ts';
 
 /** Error body of a failed call. */
 export interface Failure {
   code: string;
   reason: string;
   message: string;
+}
+
+/** Codes of transient failures. All others are final answers, such as that there is no such run. */
+const transientCodes = ['unavailable', 'deadline_exceeded', 'resource_exhausted', 'unknown', 'internal'];
+
+export function isTransient({ code }: Failure): boolean {
+  return transientCodes.includes(code);
+}
+
+/** Words a failure for a page: without advice about commands, and in the viewer's language if it has a fixed text. */
+export function failureText({ reason, message }: Failure): string {
+  return t.fixedErrors[reason]?.(message) ?? withoutCommands(message);
 }
 
 /** Error of a failed call. */
@@ -45,7 +59,8 @@ export async function send(method: string, path: string, body?: unknown, signal?
   if (response.status === 204) return undefined;
   const answer: unknown = await response.json().catch(() => undefined);
   if (response.ok) return answer;
-  if (response.status === 401) clearSession();
   const fallback = { code: 'unavailable', reason: 'PROXY', message: `HTTP ${response.status}` };
-  throw new CallError((answer as Failure | undefined) ?? fallback);
+  const failure = (answer as Failure | undefined) ?? fallback;
+  if (response.status === 401) endSession('refusal');
+  throw new CallError(failure);
 }

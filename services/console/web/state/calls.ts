@@ -27,6 +27,7 @@ export type Key = NonNullable<Response<'AdminService/ListKeys'>['keys']>[number]
 export type Node = NonNullable<Response<'AdminService/ListNodes'>['nodes']>[number];
 export type Cause = NonNullable<Response<'StatisticsService/ListFailures'>['causes']>[number];
 export type TypeNumbers = NonNullable<Response<'StatisticsService/ListTypes'>['types']>[number];
+export type AuditEntry = NonNullable<Response<'AdminService/ListAudit'>['entries']>[number];
 export type Cluster = Response<'AdminService/GetCluster'>;
 
 /** Converts a numeric field to a number. An omitted field is 0. */

@@ -1,6 +1,7 @@
 import { signal } from '@preact/signals';
 import { call } from './call.ts';
 import { type Request, type Response } from './calls.ts';
+import { keepingPage } from './keep-page.ts';
 
 /** A bulk retry of failed runs. All fields are in the URL of its page. */
 export interface Rerun {
@@ -28,6 +29,9 @@ export interface Progress {
 
 /** Bulk retries that this browser has started, by start time. They continue while other pages are open. */
 export const progressOf = signal<ReadonlyMap<number, Progress>>(new Map());
+
+/** The start times of those that the user has stopped. */
+const stopped = new Set<number>();
 
 /** States that count as failed, as in the list of failed runs. */
 export const failedStates = ['INSTANCE_STATE_FAILED', 'INSTANCE_STATE_LOST', 'INSTANCE_STATE_MISSED'] as const;
@@ -67,7 +71,17 @@ export async function eachPage(
  * Retries the runs page by page. A repeated call runs nothing twice, so any browser with the URL can continue the work.
  * `force` is not in the URL, because it is only for the person who has seen the plan.
  */
-export async function startRuns(rerun: Rerun, before: Refused = {}, force = false): Promise<void> {
+export function startRuns(rerun: Rerun, before: Refused = {}, force = false): Promise<void> {
+  stopped.delete(rerun.since);
+  return keepingPage(() => startPages(rerun, before, force));
+}
+
+/** Starts no further page of a bulk retry. */
+export function stopRuns({ since }: Rerun): void {
+  stopped.add(since);
+}
+
+async function startPages(rerun: Rerun, before: Refused, force: boolean): Promise<void> {
   const { since, groups } = rerun;
   const refused: Record<string, number> = { ...before };
   const setProgress = (state: Progress['state']): void => {
@@ -86,7 +100,7 @@ export async function startRuns(rerun: Rerun, before: Refused = {}, force = fals
         );
         for (const reason of reasons) refused[reason] = (refused[reason] ?? 0) + 1;
         setProgress('starting');
-        return !reasons.some((reason) => blockingReasons.includes(reason));
+        return !stopped.has(since) && !reasons.some((reason) => blockingReasons.includes(reason));
       });
       if (!isDone) return setProgress('stopped');
     }

@@ -37,7 +37,12 @@ export function renewOnActivity(renew: () => Promise<unknown>): void {
   for (const event of ['pointerdown', 'keydown']) document.addEventListener(event, onActivity);
 }
 
-export function clearSession(): void {
+/** How the last session of this tab has ended. */
+export const sessionEnd = signal<'logout' | 'refusal' | undefined>(undefined);
+
+export function endSession(by: 'logout' | 'refusal'): void {
+  // The end of a session also refuses the calls that were under way.
+  if (session.value !== undefined || by === 'logout') sessionEnd.value = by;
   session.value = undefined;
 }
 
@@ -49,5 +54,6 @@ export function denialReason(method: Method | 'payloads', group?: string): strin
   const isIn = (pattern: string): boolean =>
     pattern.endsWith('*') ? group?.startsWith(pattern.slice(0, -1)) === true : group === pattern;
   if (groups.length > 0 && (group === undefined || groups.some(isIn))) return undefined;
-  return group === undefined || groups.length === 0 ? t.needsRole(roles) : t.needsRoleIn(roles, group);
+  if (group === undefined || groups.length === 0) return t.needsRole(roles);
+  return group === '' ? t.needsRoleInAll(roles) : t.needsRoleIn(roles, group);
 }

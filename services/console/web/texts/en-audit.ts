@@ -4,8 +4,11 @@ import { counted } from './en-counted.ts';
 export interface ChangeTarget {
   target: string;
   group: string;
-  /** Whether the target is one job, not a filter. */
-  isJob: boolean;
+  /** The first tasks of the changed runs, and the number of the runs. Older entries have neither. */
+  tasks: readonly string[];
+  count: number;
+  /** The kind of an entry of the catalog. */
+  kind: string;
 }
 
 /** Texts of one kind of change: sentences without a subject, and the label in the filter. */
@@ -23,10 +26,16 @@ const words = (name: string, past: string, base: string, object: (what: ChangeTa
 
 const ofGroup = (group: string): string => (group === '' ? '' : ` of group ${group}`);
 const schedule = ({ target, group }: ChangeTarget): string => `schedule ${target}${ofGroup(group)}`;
-const jobs = ({ target, group, isJob }: ChangeTarget): string =>
-  isJob ? `job ${target}${ofGroup(group)}` : `all jobs that fit${ofGroup(group)}`;
-const node = ({ target }: ChangeTarget): string => `node ${target}`;
-const entry = ({ target }: ChangeTarget): string => `${target} in the catalog`;
+const jobs = ({ target, group, tasks, count }: ChangeTarget): string => {
+  const names = tasks.join(', ') + (tasks.length === 5 && count > 5 ? ', …' : '');
+  if (count > 1) return `${counted(count, 'job')}${ofGroup(group)}: ${names || target}`;
+  return names || target ? `job ${names || target}${ofGroup(group)}` : `all jobs that fit${ofGroup(group)}`;
+};
+const key = ({ target, group }: ChangeTarget): string => `key ${target}${ofGroup(group)}`;
+const type = ({ target, group }: ChangeTarget): string => `type ${target}${ofGroup(group)}`;
+const kinds: Readonly<Record<string, string>> = { alert: 'alert rule', handler: 'failure handler' };
+const node = ({ target, group }: ChangeTarget): string => `node ${target}${ofGroup(group)}`;
+const entry = ({ target, kind }: ChangeTarget): string => `${kinds[kind] ?? (kind || 'entry')} ${target}`;
 const user = ({ target }: ChangeTarget): string => target;
 
 const timesOf = (count: number): string => (count === 1 ? 'once' : `${count.toLocaleString('en')} times`);
@@ -45,17 +54,28 @@ export const enAudit = {
     SignalJob: words('Send a signal', 'signalled', 'signal', jobs),
     ChangeWorkflow: words('Approve, reject or change a step', 'decided about', 'decide about', jobs),
     SubmitJob: words('Make a schedule', 'made', 'make', schedule),
+    ApplyDefinitions: words(
+      'Apply definitions',
+      'applied',
+      'apply',
+      ({ target, group }) => `the definition of ${target}${ofGroup(group)}`,
+    ),
     PutSchedule: words('Save a schedule', 'saved', 'save', schedule),
     UpdateSchedule: words('Change a schedule', 'changed', 'change', schedule),
     DismissPeriods: words('Dismiss periods', 'dismissed', 'dismiss', (what) => `periods of ${schedule(what)}`),
-    SkipNextTime: words('Skip a time', 'changed', 'change', (what) => `whether ${schedule(what)} skips its next time`),
+    SkipNextTime: words('Skip a time', 'skipped', 'skip', (what) => `the next time of ${schedule(what)}`),
     SuspendSchedule: words('Suspend a schedule', 'suspended', 'suspend', schedule),
     ResumeSchedule: words('Resume a schedule', 'resumed', 'resume', schedule),
     DeleteSchedule: words('Delete a schedule', 'deleted', 'delete', schedule),
     RestoreSchedule: words('Restore a schedule', 'restored', 'restore', schedule),
     TriggerSchedule: words('Run a schedule now', 'ran', 'run', (what) => `${schedule(what)} by hand`),
     TriggerOnNode: words('Run a schedule on a worker', 'ran', 'run', (what) => `${schedule(what)} on a chosen worker`),
-    BackfillSchedule: words('Run a past period', 'ran', 'run', (what) => `a past period of ${schedule(what)}`),
+    BackfillSchedule: words(
+      'Run a past period',
+      'ran',
+      'run',
+      (what) => `${what.count > 0 ? counted(what.count, 'past time') : 'a past period'} of ${schedule(what)}`,
+    ),
     SetGroupLimits: words('Set limits', 'set', 'set', ({ group }) => `the limits of group ${group}`),
     SetKeyLimits: words(
       'Set limits of a key',
@@ -79,6 +99,23 @@ export const enAudit = {
     EndSession: words('End a session', 'ended', 'end', () => 'a session'),
     LogIn: words('Log in', 'logged in', 'log in', () => ''),
   } as Readonly<Record<string, ChangeTexts>>,
+  /** Sentences for calls that can do several things. */
+  changeVariants: {
+    UndoDismissal: words('', 'undid', 'undo', (what) => `the dismissal of ${jobs(what)}`),
+    UndoSkip: words('', 'undid', 'undo', (what) => `the skip of ${schedule(what)}`),
+    Approve: words('', 'approved', 'approve', jobs),
+    Reject: words('', 'rejected', 'reject', jobs),
+    PauseGroup: words('', 'paused', 'pause', ({ group }) => `group ${group}`),
+    ResumeGroup: words('', 'resumed', 'resume', ({ group }) => `group ${group}`),
+    PauseKey: words('', 'paused', 'pause', key),
+    ResumeKey: words('', 'resumed', 'resume', key),
+    PauseType: words('', 'paused', 'pause', type),
+    ResumeType: words('', 'resumed', 'resume', type),
+    LimitType: words('', 'set', 'set', (what) => `the limits of ${type(what)}`),
+  },
+  ofOneCause: 'all of one cause',
+  changedWhatHint: 'Task id, run id or name',
+  flags: { yes: 'yes', no: 'no', none: 'none' },
   submitted: 'Submit jobs',
   didSubmit: (count: number, group: string): string =>
     `submitted ${counted(count, 'job')}${ofGroup(group).replace(' of', ' to')}`,
@@ -106,6 +143,7 @@ export const enAudit = {
     backlog: 'jobs that may wait',
     task_tracker: 'worker',
     due_from: 'due from',
+    pause_for: 'duration',
     at_once: 'at the same time',
   } as Readonly<Record<string, string>>,
 };

@@ -12,7 +12,24 @@ export const enFrame = {
   needsRole: (roles: readonly string[]): string => `You may not do this. It needs the role ${roles.join(' or ')}.`,
   needsRoleIn: (roles: readonly string[], group: string): string =>
     `You may not do this for ${group}. It needs the role ${roles.join(' or ')} there.`,
+  needsRoleInAll: (roles: readonly string[]): string =>
+    `You may not do this. It needs the role ${roles.join(' or ')} in all groups.`,
   hiddenPayload: 'You may not see payloads and parameters. That needs the role inspect.',
+  /** Errors that do not depend on the request, by their reasons. */
+  fixedErrors: {
+    CONSOLE_AWAY: () => 'the console does not answer',
+    PROXY: (status) => `a proxy answers in place of the console: ${status}`,
+    LOGIN_FAILED: (message) => message,
+  } as Readonly<Record<string, (message: string) => string>>,
+  pageNotLoaded: 'This part of the console could not be loaded. Load the page again.',
+  longAction: {
+    progress: (done: string, total: string): string => `${done} of ${total}`,
+    stopping: (count: string): string => `Asked to stop: ${count}.`,
+    skipped: (count: string): string => `Skipped, because nothing was left to do: ${count}.`,
+    refused: (count: string, why: string): string => `Not changed: ${count} (${why})`,
+    stopped: (count: string): string => `Stopped. Left as they were: ${count}.`,
+    failed: (count: string, why: string): string => `Broken off (${why}). Possibly not changed: ${count}.`,
+  },
   noSuchPage: 'There is no such page',
   moreActions: 'More actions',
   moreActionsFor: (name: string): string => `More actions for ${name}`,

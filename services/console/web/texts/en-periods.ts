@@ -3,6 +3,10 @@ import { counted } from './en-counted.ts';
 /** English texts for backfills, versions and forecasts of schedules. */
 export const enPeriods = {
   versions: 'Versions',
+  noVersions: 'No version is kept.',
+  timesInZone: (zone: string): string => `Times in ${zone}`,
+  calendarOnlyCloses:
+    'The calendar adds no days: one that it opens, such as a make-up Saturday, fires only if the expression has it. To follow the calendar, use * for the weekday.',
   firstVersion: 'As it was made',
   backToThis: 'Back to this',
   backTitle: (task: string): string => `Change ${task} back?`,

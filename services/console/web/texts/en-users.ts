@@ -8,10 +8,12 @@ export const enUsers = {
   userName: 'Name',
   password: 'Password',
   showPassword: 'Show',
+  firstLogin: 'No account? An administrator makes one. The first administrator logs in with the token in access/admin.',
+  stillLoggedIn: (why: string): string => `You are still logged in: ${why}`,
+  sessionOver: 'Your session is over: it has expired, somebody has ended it, or your account was changed.',
   withToken: 'Log in with a token',
   withPassword: 'Log in with a password',
   withProvider: (name: string): string => `Log in with ${name}`,
-  firstLogin: 'Nobody has a password yet? Log in with the token in access/admin, and make the first person.',
 
   usersAndSessions: 'People and sessions',
   allSettings: 'All settings',
@@ -47,6 +49,9 @@ export const enUsers = {
   userChanged: (name: string): string => `${name} is changed, and has to log in again.`,
   deleteUserTitle: (name: string): string => `Delete ${name}?`,
   deleteUserHelp: 'All sessions of this person end, too.',
+  ownAccount: 'This is your own account. You are logged out at once.',
+  lastAdministrator: (name: string): string =>
+    `${name} is the last administrator with a password. Without one, managing people needs the token in access/admin.`,
   userDeleted: (name: string): string => `${name} is deleted.`,
   nobodyYet: 'Nobody yet. Until then, people log in with tokens.',
   onlyAdministrators: 'Administrators see and change who can log in.',

@@ -3,6 +3,10 @@ import type { enPeriods } from './en-periods.ts';
 /** Simplified Chinese texts for backfills, versions and forecasts of schedules. */
 export const zhPeriods = {
   versions: '版本',
+  noVersions: '没有保留任何版本。',
+  timesInZone: (zone) => `时间按 ${zone} 显示`,
+  calendarOnlyCloses:
+    '日历不会增加触发日：它开放的日子（例如调休的周六）只有在表达式包含该日时才会触发。要完全按日历触发，请把星期写成 *。',
   firstVersion: '最初的定义',
   backToThis: '恢复到此版本',
   backTitle: (task) => `将 ${task} 恢复到以前的版本？`,

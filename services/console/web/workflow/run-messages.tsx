@@ -1,4 +1,4 @@
-/* Signals and messages to a durable run. */
+/* Signals and messages to a durable run, or to a step that waits. */
 import type { JSX } from 'preact';
 import type { JournalEntry } from '../../../../shared/workflow/journal.ts';
 import { ask } from '../components/dialog.tsx';
@@ -11,7 +11,13 @@ import { denialReason } from '../state/session.ts';
 import { waitTexts } from '../texts/wait-texts.ts';
 
 /** A button for each signal or message that a step waits for, or their names and the role that the viewer lacks. */
-export function SendButtons({ run, wait }: { run: Run; wait: JournalEntry }): JSX.Element {
+export function SendButtons({
+  run,
+  wait,
+}: {
+  run: Run;
+  wait: Pick<JournalEntry, 'signals' | 'receives'>;
+}): JSX.Element {
   const { signals = [], receives = false } = wait;
   const titleOf = receives ? waitTexts().sendMessage : waitTexts().sendSignal;
   const denial = denialReason('JobService/SignalJob', run.job?.node_group);

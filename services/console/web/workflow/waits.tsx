@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { UnreadMessages } from './run-messages.tsx';
+import { SendButtons, UnreadMessages } from './run-messages.tsx';
 import { type Decision, decisionSignal, readDecision } from '../../../../shared/workflow/decision.ts';
 import { readJournal } from '../../../../shared/workflow/journal.ts';
 import { ask } from '../components/dialog.tsx';
@@ -74,6 +74,7 @@ export function WaitCard({ run, wait, step }: { run: Run; wait: Wait; step?: str
       )}
       {step !== undefined && !decided && !isLive(run) && run.message && <p class="soft">{run.message}</p>}
       {waits && wait.approval && <Buttons run={run} wait={wait} name={name} />}
+      {waits && !wait.approval && wait.signal && <SendButtons run={run} wait={{ signals: [wait.signal] }} />}
     </section>
   );
 }

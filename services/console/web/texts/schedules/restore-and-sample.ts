@@ -6,7 +6,7 @@ const en = {
   restoreHelp:
     'It returns suspended, with its last definition. When you resume it, it fires no time that it has missed.',
   restored: (task: string): string => `${task} is restored, and suspended.`,
-  restorable: 'You can restore it on its page until the retention ends.',
+  restorable: 'Until the retention ends, you can restore it with its versions, under Deleted.',
   openDeleted: 'Open its page',
   coverage: 'The changed data is for',
   sample: 'A sample: only some of the data. The period stays as it is',
@@ -23,7 +23,7 @@ const zh: typeof en = {
   restoreTitle: (task) => `还原 ${task}？`,
   restoreHelp: '它将以最后的定义还原，并处于暂停状态。恢复后不会补触发错过的时间。',
   restored: (task) => `${task} 已还原，处于暂停状态。`,
-  restorable: '在保留期结束前，可以在它的页面上还原。',
+  restorable: '在保留期结束前，可以在“已删除”中连同各版本一起还原。',
   openDeleted: '打开它的页面',
   coverage: '修改后的数据用于',
   sample: '抽样运行：只处理部分数据，周期状态保持不变',
