@@ -58,8 +58,8 @@ const rows: readonly (readonly [string, string, string, string, string])[] = [
   [
     'a gateway passes on where its caller may start work',
     `${access}/passed-caller.js`,
-    'return passed === undefined ? undefined :',
-    'return true ? undefined :',
+    'return passed === undefined ? undefined : new GroupSet',
+    'return true ? undefined : new GroupSet',
     methods('operate'),
   ],
   [
