@@ -3,7 +3,7 @@ import { decodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
 import type { Instance } from '../../../../shared/grpc/generated/lts/v1/Instance.ts';
 import { timeOfId } from '../../../../shared/ids.ts';
 import { newestRuns } from '../../store/find-runs.ts';
-import { handlerIdOf } from '../../store/handler-id.ts';
+import { handlerIdOf } from './handler-id.ts';
 import { rerunIdOf } from '../../store/rerun-id.ts';
 import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 

@@ -1,7 +1,7 @@
 /* Finds the runs that got their payload from one another: retries, and the jobs of failure handlers. */
 import { timeOfId } from '../../../../shared/ids.ts';
 import { finalStates } from '../../../../shared/job/run-states.ts';
-import { handlerIdOf } from '../../store/handler-id.ts';
+import { handlerIdOf } from '../../core/reads/handler-id.ts';
 import { runPages } from '../../store/find-runs.ts';
 import { rerunIdOf } from '../../store/rerun-id.ts';
 import type { InstanceRow, WithStatus } from '../../store/status-store.ts';

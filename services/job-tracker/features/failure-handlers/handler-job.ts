@@ -8,7 +8,7 @@ import {
 import type { LtsError } from '../../../../shared/errors/lts-error.ts';
 import { decodeJob, encodeJob } from '../../../../shared/grpc/codecs/job-codec.ts';
 import { errorOf } from '../../../../shared/grpc/submit-refusal.ts';
-import { handlerIdOf } from '../../store/handler-id.ts';
+import { handlerIdOf } from '../../core/reads/handler-id.ts';
 import { type RuleFields, rulesIn } from '../../../../shared/job/rules/run-rules.ts';
 import type { JobRules } from '../../../../shared/job/rules/type-rules.ts';
 import type { Admission } from '../../core/admit/admission.ts';

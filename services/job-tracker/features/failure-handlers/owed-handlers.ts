@@ -30,7 +30,7 @@ import {
   wantsCleanUp,
   wantsFailureHandler,
 } from './handler-job.ts';
-import { handlerIdOf } from '../../store/handler-id.ts';
+import { handlerIdOf } from '../../core/reads/handler-id.ts';
 
 export interface OwedHandlerDeps extends HandlerJobDeps {
   store: HandlerJobDeps['store'] & WithStatus<'listInstances' | 'listLive' | 'listAttempts' | 'listByIds' | 'findJobs'>;
