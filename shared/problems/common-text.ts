@@ -23,6 +23,12 @@ const variablePatterns: readonly (readonly [RegExp, string])[] = [
   [/\d+(?:[.,:]\d+)*/g, '#'],
 ];
 
+/** Patterns of a status code of HTTP, SMTP or FTP: after a word that announces it, and before its own text. */
+const statusPatterns: readonly RegExp[] = [
+  /(?:(?:status|error|response)[ _-]?code|\b(?:status|responded(?: with)?|http(?:\/[\d.]{1,3})?|smtp|ftp)(?: error)?|状态码|错误码)[ :：="'([]{1,4}([1-5]\d\d)(?![\w/]|[.,]\d)/gi,
+  /(?:^|: \(?)([45]\d\d)(?= [A-Z][a-z]|[ -][45]\.\d|, b['"])/g,
+];
+
 const errorWordPattern = /error|exception|fatal|panic/i;
 
 /** The beginning of the message of a run that failed by its parts, up to the error of the first of them. */
@@ -84,9 +90,12 @@ export function commonText(message: string): string {
   const head = outputHeadOf(error);
   const ofScript = scriptErrorLines(message).map((line) => line.slice(0, maxCharacters));
   const lines = ofScript.length > 0 ? ofScript : linesOf(error).slice(head === undefined ? 0 : 1, maxLines);
-  const common = variablePatterns.reduce(
-    (text, [pattern, sign]) => text.replaceAll(pattern, sign),
-    lines.join('\n').replaceAll(/[ \t]+/g, ' '),
-  );
-  return [head, common].filter(Boolean).join('\n');
+  return [head, ...lines.map(commonLine)].filter(Boolean).join('\n');
+}
+
+function commonLine(given: string): string {
+  const line = given.replaceAll(/[ \t]+/g, ' ');
+  const statuses = statusPatterns.flatMap((pattern) => Array.from(line.matchAll(pattern), ([, code]) => code));
+  const common = variablePatterns.reduce((text, [pattern, sign]) => text.replaceAll(pattern, sign), line);
+  return [common, ...statuses].join(' ');
 }

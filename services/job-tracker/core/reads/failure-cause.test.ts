@@ -33,6 +33,9 @@ const same: [string, string, string][] = [
     traceback('Faro '.repeat(500), "KeyError: 'b'"),
   ],
   ['the shard whose script failed', '1 of 20 shards failed\n2: exit code 1', '1 of 20 shards failed\n13: exit code 1'],
+  ['the order that met a status', 'order 404 got status code 503', 'order 500 got status code 503'],
+  ['counts and times of three digits', 'response timeout: 500 ms, 404 rows', 'response timeout: 450 ms, 512 rows'],
+  ['postal codes', 'no city for the code 101', 'no city for the code 402'],
   ['blanks', 'disk  full', 'disk full\n\n'],
 ];
 
@@ -79,6 +82,21 @@ describe('the cause of a failure', () => {
       '1 of 2 steps failed\nbill: exit code 1',
     ];
     expect(new Set(messages.map((message) => causeOf({ state: 'FAILED', message }))).size).toBe(messages.length);
+  });
+
+  it.each([
+    ['Request failed with status code #', 503, 400],
+    ['SMTP #', 421, 550],
+    ['Error: #-4.7.0 try again', 421, 451],
+    ['HTTP Error #: no', 429, 500],
+    ['unexpected reply HTTP/1.1 #', 404, 502],
+    ['HTTPError: # Error for url: https://example.com/a', 403, 503],
+    ['gateway said {"statusCode":#}', 402, 500],
+    ["SMTPDataError: (#, b'no')", 421, 554],
+    ['请求失败，状态码：#', 401, 500],
+  ])('differs by the status code in %s', (form, ...codes) => {
+    const [one, other] = codes.map((code) => causeOf({ state: 'FAILED', message: form.replace('#', String(code)) }));
+    expect(one).not.toBe(other);
   });
 
   it('is the loss of a worker, whichever it was', () => {
