@@ -293,7 +293,7 @@ const rows: RpcRows = {
 
   'StatisticsService/GetSeries': { ...readRow, scope: sumsScope },
   'StatisticsService/ListTypes': { ...readRow, scope: sumsScope },
-  'StatisticsService/ListFailures': { ...readRow, scope: sumsScope },
+  'StatisticsService/ListFailures': { ...readRow, scope: sumsScope, timeoutMs: 10_000 },
   'StatisticsService/GetRetries': { ...readRow, scope: sumsScope },
 
   'UserService/LogIn': { ...ownAccountRow, ...routedByName, effect: 'login', needsNoToken: true },

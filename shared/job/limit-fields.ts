@@ -22,8 +22,11 @@ export const maxRunningLimit = 2 ** 31 - 1;
 /** Priority of a run that was hurried. Only a pause or the order of its key holds such a run again. */
 export const urgentPriority = -(2 ** 31);
 
-/** Maximum number of runs that a list counts for a key. */
-export const maxCountedKeyRuns = 1_000;
+/** Wait of a ready run from which lists and problems say why it waits, in milliseconds. */
+export const stuckMs = 10_000;
+
+/** Maximum duration of a pause with an end, in milliseconds. */
+export const maxPauseMs = 366 * 86_400_000;
 
 /** Range of the times after which a group erases or deletes its runs, in milliseconds. */
 export const retentionRange = { min: 60_000, max: 3_660 * 86_400_000 } as const;

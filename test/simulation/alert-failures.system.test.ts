@@ -44,6 +44,21 @@ it('is solved as soon as all failures are repaired', async () => {
   expect([openKinds(fixture), fixture.told().flat()]).toEqual([[], [`Solved: ${headline}`]]);
 });
 
+it('counts anew after its end was told', async () => {
+  const { fixture } = await failedMails();
+  await dismiss(fixture, { type: 'mail' });
+  await fixture.pass(7 * minute);
+  expect(fixture.told().flat()).toEqual([`Ended: ${headline}`]);
+  const before = fixture.world.storeWall.now();
+  await fixture.submit({ type: 'mail' });
+  await fixture.pass(minute);
+  await dismiss(fixture, { type: 'mail' });
+  await fixture.pass(10 * minute);
+  const one = '1 run of type mail in group group-1 failed';
+  expect(fixture.notices.flatMap(({ items }) => items).at(-1)?.since).toBeGreaterThan(before);
+  expect(fixture.told().flat()).toEqual([one, `Ended: ${one}`]);
+});
+
 it('stays open while the oldest failure is open, and ends with its dismissal', async () => {
   const { fixture, ids } = await failedMails();
   const [oldest, ...others] = ids;

@@ -1,5 +1,5 @@
 import type { Notice } from '../../services/job-tracker/operations/alerts/channels/notice.ts';
-import { isListed, type ShownProblem } from '../../services/job-tracker/operations/problems/overview.ts';
+import { listedProblems, type ShownProblem } from '../../services/job-tracker/operations/problems/overview.ts';
 import { checkedEntry } from '../../shared/catalog/entries.ts';
 import type { KindName } from '../../shared/catalog/kind.ts';
 import { kindNamed } from '../../shared/catalog/kinds.ts';
@@ -134,7 +134,7 @@ export class AlertFixture {
 
   /** The problems that a tracker lists. */
   problems(tracker = this.ownerOf(0)): ShownProblem[] {
-    return tracker.parts.problems.overview().problems.filter(isListed);
+    return listedProblems(tracker.parts.problems.overview().problems);
   }
 
   /** The headlines of the notices since the last call, one list for each notice. */

@@ -107,7 +107,9 @@ it('a schedule that fails every other minute is one incident, although two rules
   }
   fixture.plans.clear();
   const told = await toldAfter(fixture, 12);
-  expect(told.filter((each) => /^(1 run|Solved|Already)/.test(each))).toEqual([
+  // Each success repairs the failure before it.
+  expect(told).toEqual([
+    '1 run of task sync in group group-1 failed',
     '1 run of task sync in group group-1 failed',
     'Solved: 7 runs of task sync in group group-1 failed',
   ]);

@@ -5,7 +5,7 @@ import type { Schedules } from '../features/schedules/wire.ts';
 import type { Shards } from '../features/shards/wire.ts';
 import { Alerts } from './alerts/alerts.ts';
 import { TrackerMetrics } from './metrics.ts';
-import { isListed } from './problems/overview.ts';
+import { listedProblems } from './problems/overview.ts';
 import { ProblemWatch } from './problems/problem-watch.ts';
 import { registryFaults } from './problems/tracker-problems.ts';
 import { Releases } from './statistics/releases.ts';
@@ -50,13 +50,14 @@ export function wireOperations(lower: Lower, ports: TrackerPorts, life: TrackerL
     ...deps,
     stallMs: config.stallAfter,
     graceMs: config.grace,
+    probeAddress: registry.kind === 'postgres' ? ports.probeAddress : undefined,
     onRound: () => alerts.round(),
   });
   const isLive = (each: string): boolean => life.isLive(each);
   const alerts: Alerts = new Alerts({ ...deps, problems, incarnation, isLive, newId, sendNotice, consoleUrl });
   const metrics = new TrackerMetrics({
     ...deps,
-    problems: () => problems.overview().problems.filter(isListed),
+    problems: () => listedProblems(problems.overview().problems),
     notifications: () => alerts.sender.countsOf(catalog.entries('channel').keys()),
   });
   return { ...status, problems, alerts, metrics };

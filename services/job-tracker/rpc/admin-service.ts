@@ -90,7 +90,7 @@ export function adminService(handlers: Handlers, deps: AdminDeps): Record<string
       const own = await limits.setKey(
         request.node_group,
         storedKeyOf(request.limit_key),
-        toKeyLimitChange(request),
+        toKeyLimitChange(request, deps.clock.now()),
         request.expected_limits,
       );
       return { limits: toKeyLimits(own) ?? {}, warning: limits.warningOf(request.node_group, own) };

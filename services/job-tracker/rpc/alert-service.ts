@@ -5,7 +5,7 @@ import { unaryHandlers } from '../../../shared/grpc/unary-handlers.ts';
 import type { Alerts } from '../operations/alerts/alerts.ts';
 import type { Catalog } from '../store/catalog/catalog.ts';
 import type { Ownership } from '../core/ownership/ownership.ts';
-import { isListed, toProblemMessage } from '../operations/problems/overview.ts';
+import { listedProblems, toProblemMessage } from '../operations/problems/overview.ts';
 import type { ProblemWatch } from '../operations/problems/problem-watch.ts';
 import { retireOutbox } from '../operations/problems/relay-reports.ts';
 import type { QueueStore } from '../store/queue-store.ts';
@@ -29,9 +29,8 @@ export function alertService(handlers: Handlers, deps: AlertServiceDeps): Record
     ListProblems: async ({ node_group: group, page_token: token }) => {
       await deps.problems.refresh();
       const { problems, unknown, isTruncated } = deps.problems.overview();
-      const listed = problems.filter(
-        (each) =>
-          isListed(each) && (group === '' || each.node_group === '' || new GroupSet([each.node_group]).has(group)),
+      const listed = listedProblems(problems).filter(
+        (each) => group === '' || each.node_group === '' || new GroupSet([each.node_group]).has(group),
       );
       const { page, more, nextToken } = pageOf(listed, token, maxListed);
       return {

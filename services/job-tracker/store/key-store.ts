@@ -138,7 +138,10 @@ export interface KeyLimits {
 }
 
 /** A change of the limits of a key. Null removes a limit, and omitted ones stay. */
-export type KeyLimitChange = { [name in keyof KeyLimits]?: NonNullable<KeyLimits[name]> | null };
+export type KeyLimitChange = { [name in keyof KeyLimits]?: NonNullable<KeyLimits[name]> | null } & {
+  /** End of a pause, which is stored as a rest, in place of an earlier one. */
+  pausedUntil?: number;
+};
 
 /** Replaces the limits of one main key, or of `allKeys`. An unknown group is created. */
 export interface LimitKey {
@@ -208,10 +211,21 @@ export interface KeyRow {
   waitingHolder?: string | undefined;
 }
 
+/** What a listed key has: live runs, own limits, or a pause or a rest, which may be over. */
+export type KeyTrait = 'runs' | 'limits' | 'pause';
+
+/** A maximum for `findKeys` that no count reaches. */
+export const countsAll = 2 ** 31 - 1;
+
 /** Status reads of keys. They run beside the commits. */
 export interface KeyQueries {
-  /** Lists the names of keys after a name: those that have live runs, or those that have own limits. */
-  listKeys(nodeGroup: string, having: 'runs' | 'limits', after: string, limit: number): Promise<string[]>;
+  /** Lists the names of keys after a name. */
+  listKeys(nodeGroup: string, having: KeyTrait, after: string, limit: number): Promise<string[]>;
+  /**
+   * Lists the main keys that have held, ready or running runs: first those with the most held and ready ones at all depths, then
+   * those with the most running ones, then by name. It reads all keyed runs of the group.
+   */
+  listLargestKeys(nodeGroup: string, limit: number): Promise<string[]>;
   /** Returns a row for each of these keys, in their order. Empty if the group is unknown. */
   findKeys(nodeGroup: string, keys: readonly string[], maxCounted: number): Promise<KeyRow[]>;
   /** Lists the holds of all groups, in the order of their ids. */

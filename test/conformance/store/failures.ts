@@ -37,7 +37,8 @@ const retriesRequest = {
 
 /** Lists of causes, and of the new runs in place of failed ones. */
 export function failures(fixture: () => StoreFixture): void {
-  const searches = new Searches(new VirtualClock());
+  const clock = new VirtualClock();
+  const searches = new Searches(clock);
 
   /** A run that fails at this time. */
   async function failed(
@@ -76,7 +77,7 @@ export function failures(fixture: () => StoreFixture): void {
       await failed(open, 'a', firstFailure, `${nodeGroup} fails`, nodeGroup);
     }
     await open.store.statistics.saveRelease({ nodeGroup: 'other', name: '9.0', firstAt: released + 1 });
-    const { causes = [] } = await listFailures({ store: open.store, searches }, failuresRequest, now);
+    const { causes = [] } = await listFailures({ store: open.store, searches, clock }, failuresRequest, now);
     const known = causes.map(({ message, release, succeeded_since: since }) => [message, [release?.name, since]]);
     expect(Object.fromEntries(known)).toEqual({
       'broken fails': ['2.0', 0],
@@ -95,7 +96,7 @@ export function failures(fixture: () => StoreFixture): void {
     await open.one(finish(seq, { at: succeededAt }));
     await open.store.statistics.saveRelease({ nodeGroup: 'group', name: '2.0', firstAt: released + 5_000 });
     await failed(open, 'a', failedAt);
-    const { causes } = await listFailures({ store: open.store, searches }, failuresRequest, failedAt + hourMs);
+    const { causes } = await listFailures({ store: open.store, searches, clock }, failuresRequest, failedAt + hourMs);
     expect(causes).toMatchObject([{ release: { name: '2.0' } }]);
   });
 
@@ -109,7 +110,7 @@ export function failures(fixture: () => StoreFixture): void {
     await open.store.statistics.writeCounts(1, [
       { nodeGroup: 'group', type: 'invoice', counts: counts.toText(), bucket: minuteMs, at: now - minuteMs },
     ]);
-    const { causes } = await listFailures({ store: open.store, searches }, failuresRequest, now);
+    const { causes } = await listFailures({ store: open.store, searches, clock }, failuresRequest, now);
     expect(causes).toMatchObject([{ succeeded_since: 0, release: { name: '2.0' } }]);
   });
 
@@ -122,11 +123,11 @@ export function failures(fixture: () => StoreFixture): void {
     await failed(open, 'c', firstFailure, 'no such table');
     const list = async (from: number): Promise<unknown> => {
       const request = { ...failuresRequest, time_from: from };
-      const { causes = [] } = await listFailures({ store: open.store, searches }, request, now);
+      const { causes = [] } = await listFailures({ store: open.store, searches, clock }, request, now);
       return Object.fromEntries(causes.map(({ message, release }) => [message, release?.name]));
     };
     expect(await list(0)).toEqual({ 'disk full': undefined, 'no such table': '2.0' });
-    const newest = await listFailures({ store: open.store, searches }, { ...failuresRequest, max_runs: 1 }, now);
+    const newest = await listFailures({ store: open.store, searches, clock }, { ...failuresRequest, max_runs: 1 }, now);
     expect(newest).toMatchObject({ causes: [{ message: 'no such table', count: 1 }], searched_after: firstFailure });
     // The failure before the release is not read, so each of the two may have been its cause.
     expect(await list(released)).toEqual({ 'disk full': undefined, 'no such table': undefined });
@@ -161,7 +162,7 @@ export function failures(fixture: () => StoreFixture): void {
       { SUCCEEDED: 1, EXECUTING: 2 },
       new Set(['b']),
     ]);
-    const { causes = [] } = await listFailures({ store: open.store, searches }, failuresRequest, t0 + 1_000);
+    const { causes = [] } = await listFailures({ store: open.store, searches, clock }, failuresRequest, t0 + 1_000);
     const cause = causes.find(({ message }) => message === 'disk full')?.cause ?? '';
     expect(await get({ cause })).toEqual([{ SUCCEEDED: 1, EXECUTING: 2 }, new Set(['a', 'b', 'c'])]);
     expect(await get({ ended_before: t0 + 10 })).toEqual([{}, new Set()]);

@@ -264,6 +264,8 @@ class Side {
       counts: { ...counts, keys: { held: 0, limits: {}, ...counts.keys } },
       keys: (await store.status.findKeys(nodeGroup, modelKeys, 1_000)).map((key) => ({ ...key, notDue: 0 })),
       holds: (await store.status.listKeyHolds()).filter((hold) => hold.nodeGroup === nodeGroup),
+      largestKeys: await store.status.listLargestKeys(nodeGroup, 10),
+      pausedKeys: await store.status.listKeys(nodeGroup, 'pause', '', 10),
       limitedKeys: await store.status.listKeys(nodeGroup, 'limits', '', 10),
       executing: loaded.executing,
       schedules: await store.status.listSchedules({ nodeGroup, state: undefined, after: undefined, limit: 1_000 }),

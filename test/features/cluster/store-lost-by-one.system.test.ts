@@ -58,14 +58,14 @@ describe.each<[string, ClusterOptions]>([
     const shown = async ({ address }: Tracker, ...words: string[]): Promise<string> =>
       (await lts([...words, '--target', address])).out;
     expect(await shown(a, 'node', 'check', '--ready')).toContain('it cannot use the store: ');
-    // A registry in the store no longer lists the tracker.
-    if (options.registry === undefined) {
-      const isListed = async (): Promise<boolean> =>
-        /tracker a cannot use the store: /.test(await shown(b, 'problem', 'list'));
-      await eventually(isListed, { everyMs: 500, what: 'b lists the problem of a' });
+    const isListed = async (): Promise<boolean> =>
+      /tracker a cannot use the store: /.test(await shown(b, 'problem', 'list'));
+    await eventually(isListed, { everyMs: 500, what: 'b lists the problem of a' });
+    expect(await shown(b, 'node', 'list')).toMatch(/JOB_TRACKER +a +CUT_OFF/);
+    expect(await shown(b, 'problem', 'list')).not.toContain('TRACKER_GONE');
+    // A registry in the store no longer has the tracker in its map.
+    if (options.registry === undefined)
       expect(await shown(b, 'cluster')).toMatch(/DEGRADED[^]*TRACKER_WITHOUT_STORE[^]*\ba .* NO STORE/);
-      expect(await shown(b, 'node', 'list')).toMatch(/JOB_TRACKER +a +CUT_OFF/);
-    }
 
     links.a.heal();
     await cluster.evenly();

@@ -146,6 +146,21 @@ export function keyRow(tables: Tables, nodeGroup: string, key: string, max: numb
   };
 }
 
+export function largestKeys(tables: Tables, nodeGroup: string): string[] {
+  const counters = tables.live.values().map((row) => (row.nodeGroup === nodeGroup && row.policy.limitKey) || '');
+  const totals = new Map<string, { due: number; running: number }>();
+  for (const key of new Set(counters.filter((each) => each !== '' && !isStepKey(each)))) {
+    const { held, ready, running } = runsOfKey(tables, nodeGroup, key);
+    const total = totals.getOrInsert(mainKeyOf(key), { due: 0, running: 0 });
+    total.due += held.length + ready.length;
+    total.running += running.length;
+  }
+  return [...totals]
+    .filter(([, { due, running }]) => due + running > 0)
+    .toSorted(([one, a], [other, b]) => b.due - a.due || b.running - a.running || (one < other ? -1 : 1))
+    .map(([key]) => key);
+}
+
 /** Whether the key of a new run, if it has one, lets it start in its admit. */
 export function mayStartInAdmit(tables: Tables, row: Row, now: number): boolean {
   const { limitKey: key } = row.policy;

@@ -36,9 +36,9 @@ import type {
   StatusStore,
 } from '../../../services/job-tracker/store/status-store.ts';
 import { namesOf } from '../../../services/job-tracker/store/task-key.ts';
-import type { KeyHold, KeyRow } from '../../../services/job-tracker/store/key-store.ts';
+import type { KeyHold, KeyRow, KeyTrait } from '../../../services/job-tracker/store/key-store.ts';
 import { dueOf } from '../../../services/job-tracker/store/waits-for.ts';
-import { hasLimits, keyRow } from './keys.ts';
+import { hasLimits, keyRow, largestKeys } from './keys.ts';
 import type { MemoryDatabase } from './memory-database.ts';
 import { attemptOf, type EndedSchedule, isBefore, type Row, taskKey } from './rows.ts';
 import { type QueuePlace, queueStart, seqAfter } from '../../../shared/grpc/pages.ts';
@@ -82,19 +82,26 @@ export class MemoryStatus implements StatusStore {
     });
   }
 
-  listKeys(nodeGroup: string, having: 'runs' | 'limits', after: string, limit: number): Promise<string[]> {
+  listKeys(nodeGroup: string, having: KeyTrait, after: string, limit: number): Promise<string[]> {
     return this.#run('listKeys', ({ tables }) => {
       const names =
         having === 'runs'
           ? [...tables.live.values()].map((row) => (row.nodeGroup === nodeGroup && row.policy.limitKey) || '')
           : [...tables.keys.values()].map((row) =>
-              row.nodeGroup === nodeGroup && hasLimits(row.limits) ? row.key : '',
+              row.nodeGroup === nodeGroup &&
+              (having === 'limits' ? hasLimits(row.limits) : row.limits.isPaused || row.restsUntil)
+                ? row.key
+                : '',
             );
       return [...new Set(names)]
         .filter((name) => name > after)
         .sort()
         .slice(0, limit);
     });
+  }
+
+  listLargestKeys(nodeGroup: string, limit: number): Promise<string[]> {
+    return this.#run('listLargestKeys', ({ tables }) => largestKeys(tables, nodeGroup).slice(0, limit));
   }
 
   findKeys(nodeGroup: string, keys: readonly string[], maxCounted: number): Promise<KeyRow[]> {

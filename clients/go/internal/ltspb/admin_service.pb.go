@@ -880,7 +880,7 @@ func (x *ListInstancesRequest) GetMinDuration() int64 {
 // One page of instances.
 type ListInstancesResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The instances, newest first. Without with_jobs, a job has only task_id, node_group, type and priority.
+	// The instances, newest first. Without with_jobs, a job has only task_id, node_group, type, priority and limit_key.
 	Instances []*Instance `protobuf:"bytes,1,rep,name=instances,proto3" json:"instances,omitempty"`
 	// Token for the next page. Empty means that this is the last page. A page can be short although another one
 	// follows.
@@ -974,7 +974,12 @@ type ListLogsRequest struct {
 	PageToken string `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	// Number of lines to return from before page_token, or from the end of the log if page_token is empty. 0 means that
 	// the page starts at page_token. Maximum 100,000.
-	Last          int32 `protobuf:"varint,5,opt,name=last,proto3" json:"last,omitempty"`
+	Last int32 `protobuf:"varint,5,opt,name=last,proto3" json:"last,omitempty"`
+	// Leaves out the lines of the page that lack this text, in any case. Marks of dropped lines stay. The page may then be
+	// empty although another one follows.
+	Text *string `protobuf:"bytes,6,opt,name=text,proto3,oneof" json:"text,omitempty"`
+	// Leaves out the lines of the page that have a lower level, in the same way.
+	MinLevel      *LogLevel `protobuf:"varint,7,opt,name=min_level,json=minLevel,proto3,enum=ltspb.LogLevel,oneof" json:"min_level,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1042,6 +1047,20 @@ func (x *ListLogsRequest) GetLast() int32 {
 		return x.Last
 	}
 	return 0
+}
+
+func (x *ListLogsRequest) GetText() string {
+	if x != nil && x.Text != nil {
+		return *x.Text
+	}
+	return ""
+}
+
+func (x *ListLogsRequest) GetMinLevel() LogLevel {
+	if x != nil && x.MinLevel != nil {
+		return *x.MinLevel
+	}
+	return LogLevel_LOG_LEVEL_UNSPECIFIED
 }
 
 // One page of log lines.
@@ -1348,8 +1367,11 @@ type SetKeyLimitsRequest struct {
 	Clear bool `protobuf:"varint,4,opt,name=clear,proto3" json:"clear,omitempty"`
 	// If set, the call fails with VERSION_CONFLICT unless these are all own limits of the key.
 	ExpectedLimits *KeyLimits `protobuf:"bytes,5,opt,name=expected_limits,json=expectedLimits,proto3" json:"expected_limits,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Pauses the key for this time, in milliseconds, at most 366 days. A key that is paused without an end stays so.
+	// Leave out `limits.paused`.
+	PauseFor      *int64 `protobuf:"varint,6,opt,name=pause_for,json=pauseFor,proto3,oneof" json:"pause_for,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SetKeyLimitsRequest) Reset() {
@@ -1415,6 +1437,13 @@ func (x *SetKeyLimitsRequest) GetExpectedLimits() *KeyLimits {
 		return x.ExpectedLimits
 	}
 	return nil
+}
+
+func (x *SetKeyLimitsRequest) GetPauseFor() int64 {
+	if x != nil && x.PauseFor != nil {
+		return *x.PauseFor
+	}
+	return 0
 }
 
 // Limits after the change.
@@ -2257,7 +2286,7 @@ const file_ltspb_admin_service_proto_rawDesc = "" +
 	"\x0esearched_after\x18\x03 \x01(\x03R\rsearchedAfter\x12\x1a\n" +
 	"\bfiltered\x18\x04 \x01(\bR\bfiltered\x123\n" +
 	"\x13all_filters_applied\x18\x05 \x01(\bH\x00R\x11allFiltersApplied\x88\x01\x01B\x16\n" +
-	"\x14_all_filters_applied\"\x9c\x01\n" +
+	"\x14_all_filters_applied\"\xff\x01\n" +
 	"\x0fListLogsRequest\x12\x1f\n" +
 	"\vinstance_id\x18\x01 \x01(\tR\n" +
 	"instanceId\x12\x18\n" +
@@ -2265,7 +2294,12 @@ const file_ltspb_admin_service_proto_rawDesc = "" +
 	"\tpage_size\x18\x03 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
 	"page_token\x18\x04 \x01(\tR\tpageToken\x12\x12\n" +
-	"\x04last\x18\x05 \x01(\x05R\x04last\"\x81\x01\n" +
+	"\x04last\x18\x05 \x01(\x05R\x04last\x12\x17\n" +
+	"\x04text\x18\x06 \x01(\tH\x00R\x04text\x88\x01\x01\x121\n" +
+	"\tmin_level\x18\a \x01(\x0e2\x0f.ltspb.LogLevelH\x01R\bminLevel\x88\x01\x01B\a\n" +
+	"\x05_textB\f\n" +
+	"\n" +
+	"_min_level\"\x81\x01\n" +
 	"\x10ListLogsResponse\x12$\n" +
 	"\x05lines\x18\x01 \x03(\v2\x0e.ltspb.LogLineR\x05lines\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x1f\n" +
@@ -2315,14 +2349,17 @@ const file_ltspb_admin_service_proto_rawDesc = "" +
 	"\f_max_runningB\x14\n" +
 	"\x12_starts_per_secondB\v\n" +
 	"\t_in_orderB\t\n" +
-	"\a_paused\"\xcc\x01\n" +
+	"\a_paused\"\xfc\x01\n" +
 	"\x13SetKeyLimitsRequest\x12\x1d\n" +
 	"\n" +
 	"node_group\x18\x01 \x01(\tR\tnodeGroup\x12\x1b\n" +
 	"\tlimit_key\x18\x02 \x01(\tR\blimitKey\x12(\n" +
 	"\x06limits\x18\x03 \x01(\v2\x10.ltspb.KeyLimitsR\x06limits\x12\x14\n" +
 	"\x05clear\x18\x04 \x01(\bR\x05clear\x129\n" +
-	"\x0fexpected_limits\x18\x05 \x01(\v2\x10.ltspb.KeyLimitsR\x0eexpectedLimits\"Z\n" +
+	"\x0fexpected_limits\x18\x05 \x01(\v2\x10.ltspb.KeyLimitsR\x0eexpectedLimits\x12 \n" +
+	"\tpause_for\x18\x06 \x01(\x03H\x00R\bpauseFor\x88\x01\x01B\f\n" +
+	"\n" +
+	"_pause_for\"Z\n" +
 	"\x14SetKeyLimitsResponse\x12(\n" +
 	"\x06limits\x18\x01 \x01(\v2\x10.ltspb.KeyLimitsR\x06limits\x12\x18\n" +
 	"\awarning\x18\x02 \x01(\tR\awarning\"\xcf\x01\n" +
@@ -2456,8 +2493,9 @@ var file_ltspb_admin_service_proto_goTypes = []any{
 	(*StreamSettings)(nil),         // 27: ltspb.StreamSettings
 	(InstanceState)(0),             // 28: ltspb.InstanceState
 	(FailureState)(0),              // 29: ltspb.FailureState
-	(*LogLine)(nil),                // 30: ltspb.LogLine
-	(*TypeLimits)(nil),             // 31: ltspb.TypeLimits
+	(LogLevel)(0),                  // 30: ltspb.LogLevel
+	(*LogLine)(nil),                // 31: ltspb.LogLine
+	(*TypeLimits)(nil),             // 32: ltspb.TypeLimits
 }
 var file_ltspb_admin_service_proto_depIdxs = []int32{
 	25, // 0: ltspb.GetInstanceResponse.instance:type_name -> ltspb.Instance
@@ -2469,27 +2507,28 @@ var file_ltspb_admin_service_proto_depIdxs = []int32{
 	28, // 6: ltspb.ListInstancesRequest.states:type_name -> ltspb.InstanceState
 	29, // 7: ltspb.ListInstancesRequest.failure_state:type_name -> ltspb.FailureState
 	25, // 8: ltspb.ListInstancesResponse.instances:type_name -> ltspb.Instance
-	30, // 9: ltspb.ListLogsResponse.lines:type_name -> ltspb.LogLine
-	23, // 10: ltspb.GroupLimits.types:type_name -> ltspb.GroupLimits.TypesEntry
-	13, // 11: ltspb.SetKeyLimitsRequest.limits:type_name -> ltspb.KeyLimits
-	13, // 12: ltspb.SetKeyLimitsRequest.expected_limits:type_name -> ltspb.KeyLimits
-	13, // 13: ltspb.SetKeyLimitsResponse.limits:type_name -> ltspb.KeyLimits
-	12, // 14: ltspb.SetGroupLimitsRequest.limits:type_name -> ltspb.GroupLimits
-	12, // 15: ltspb.SetGroupLimitsRequest.expected_limits:type_name -> ltspb.GroupLimits
-	12, // 16: ltspb.SetGroupLimitsResponse.limits:type_name -> ltspb.GroupLimits
-	24, // 17: ltspb.SetGroupLimitsResponse.declared_limits:type_name -> ltspb.SetGroupLimitsResponse.DeclaredLimitsEntry
-	20, // 18: ltspb.ListNodesResponse.nodes:type_name -> ltspb.Node
-	0,  // 19: ltspb.Node.kind:type_name -> ltspb.NodeKind
-	1,  // 20: ltspb.Node.state:type_name -> ltspb.NodeState
-	22, // 21: ltspb.Node.resources:type_name -> ltspb.NodeResource
-	21, // 22: ltspb.Node.health:type_name -> ltspb.TrackerHealth
-	31, // 23: ltspb.GroupLimits.TypesEntry.value:type_name -> ltspb.TypeLimits
-	31, // 24: ltspb.SetGroupLimitsResponse.DeclaredLimitsEntry.value:type_name -> ltspb.TypeLimits
-	25, // [25:25] is the sub-list for method output_type
-	25, // [25:25] is the sub-list for method input_type
-	25, // [25:25] is the sub-list for extension type_name
-	25, // [25:25] is the sub-list for extension extendee
-	0,  // [0:25] is the sub-list for field type_name
+	30, // 9: ltspb.ListLogsRequest.min_level:type_name -> ltspb.LogLevel
+	31, // 10: ltspb.ListLogsResponse.lines:type_name -> ltspb.LogLine
+	23, // 11: ltspb.GroupLimits.types:type_name -> ltspb.GroupLimits.TypesEntry
+	13, // 12: ltspb.SetKeyLimitsRequest.limits:type_name -> ltspb.KeyLimits
+	13, // 13: ltspb.SetKeyLimitsRequest.expected_limits:type_name -> ltspb.KeyLimits
+	13, // 14: ltspb.SetKeyLimitsResponse.limits:type_name -> ltspb.KeyLimits
+	12, // 15: ltspb.SetGroupLimitsRequest.limits:type_name -> ltspb.GroupLimits
+	12, // 16: ltspb.SetGroupLimitsRequest.expected_limits:type_name -> ltspb.GroupLimits
+	12, // 17: ltspb.SetGroupLimitsResponse.limits:type_name -> ltspb.GroupLimits
+	24, // 18: ltspb.SetGroupLimitsResponse.declared_limits:type_name -> ltspb.SetGroupLimitsResponse.DeclaredLimitsEntry
+	20, // 19: ltspb.ListNodesResponse.nodes:type_name -> ltspb.Node
+	0,  // 20: ltspb.Node.kind:type_name -> ltspb.NodeKind
+	1,  // 21: ltspb.Node.state:type_name -> ltspb.NodeState
+	22, // 22: ltspb.Node.resources:type_name -> ltspb.NodeResource
+	21, // 23: ltspb.Node.health:type_name -> ltspb.TrackerHealth
+	32, // 24: ltspb.GroupLimits.TypesEntry.value:type_name -> ltspb.TypeLimits
+	32, // 25: ltspb.SetGroupLimitsResponse.DeclaredLimitsEntry.value:type_name -> ltspb.TypeLimits
+	26, // [26:26] is the sub-list for method output_type
+	26, // [26:26] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_ltspb_admin_service_proto_init() }
@@ -2502,8 +2541,10 @@ func file_ltspb_admin_service_proto_init() {
 	file_ltspb_admin_service_proto_msgTypes[0].OneofWrappers = []any{}
 	file_ltspb_admin_service_proto_msgTypes[1].OneofWrappers = []any{}
 	file_ltspb_admin_service_proto_msgTypes[7].OneofWrappers = []any{}
+	file_ltspb_admin_service_proto_msgTypes[8].OneofWrappers = []any{}
 	file_ltspb_admin_service_proto_msgTypes[10].OneofWrappers = []any{}
 	file_ltspb_admin_service_proto_msgTypes[11].OneofWrappers = []any{}
+	file_ltspb_admin_service_proto_msgTypes[12].OneofWrappers = []any{}
 	file_ltspb_admin_service_proto_msgTypes[14].OneofWrappers = []any{}
 	file_ltspb_admin_service_proto_msgTypes[15].OneofWrappers = []any{}
 	file_ltspb_admin_service_proto_msgTypes[18].OneofWrappers = []any{}

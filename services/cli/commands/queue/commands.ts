@@ -2,6 +2,7 @@ import { command, type CommandSet } from '../../command.ts';
 import {
   keyLimitOptions,
   keyListOptions,
+  keyPauseOptions,
   queueLimitOptions,
   pauseOptions,
   queueOptions,
@@ -89,10 +90,10 @@ export const queueCommands: CommandSet = {
       description:
         'Pauses a key, so that none of its jobs start. Running jobs continue, new jobs are accepted, and limits are kept.',
       arguments: keyArguments,
-      options: {},
-      examples: ['lts key pause demo acme'],
+      options: keyPauseOptions,
+      examples: ['lts key pause demo acme', 'lts key pause demo acme --for 90m'],
       exits: [],
-      handler: async () => (await import('./keys.ts')).pauseKey(true),
+      handler: async () => (await import('./keys.ts')).pauseKey,
     }),
     command({
       path: ['key', 'resume'],
@@ -101,7 +102,7 @@ export const queueCommands: CommandSet = {
       options: {},
       examples: ['lts key resume demo acme'],
       exits: [],
-      handler: async () => (await import('./keys.ts')).pauseKey(false),
+      handler: async () => (await import('./keys.ts')).resumeKey,
     }),
   ],
 };

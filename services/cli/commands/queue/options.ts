@@ -85,11 +85,18 @@ export const keyLimitOptions = {
   },
 } as const;
 
+export const keyPauseOptions = {
+  for: {
+    schema: duration({ min: 1_000 }),
+    description: 'Duration of the pause. A key that is already paused indefinitely stays paused.',
+  },
+} as const;
+
 export const keyListOptions = {
   key: { schema: verbatim(limitKeyText), description: 'Only this key.' },
   ownLimits: {
     schema: bool(),
     default: false,
-    description: 'Lists all keys that have their own limits or are paused.',
+    description: 'Lists all keys that have their own limits or are paused without an end.',
   },
 } as const;

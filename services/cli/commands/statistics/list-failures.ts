@@ -43,7 +43,9 @@ export const listFailures: ClientHandler<ValuesOf<typeof listFailuresOptions>> =
   }));
   if (found.more > 0) output.message(`${found.more} more causes; raise --limit, or choose a shorter time`);
   if (found.searched_after > 0)
-    output.message(`only jobs that were accepted after ${formatTime(found.searched_after)} were read; choose less`);
+    output.message(
+      `only jobs that were accepted after ${formatTime(found.searched_after)} were read${found.more_open ? '' : ', and all open failures'}; choose less`,
+    );
   return 'ok';
 };
 

@@ -22,6 +22,7 @@ import type { FeedbackRow, StoredLogRow } from '../../store/log-and-feedback-row
 import type { AttemptRow, InstanceRow } from '../../store/status-store.ts';
 import { fitText } from './fit-texts.ts';
 import { adoptionPause } from '../../store/group-limits.ts';
+import { isStepKey, keyTextOf } from '../../store/key-store.ts';
 import { declaredLimitsOf, pauseEndOf, toLimits } from './limit-views.ts';
 
 /** Converts a stored instance to its message. Progress is only known to the owner's memory. */
@@ -41,6 +42,7 @@ export function toInstance(row: RunWithPeriod, groups: OwnedGroups): Instance {
             node_group: row.nodeGroup,
             type: row.type,
             priority: row.priority,
+            ...(row.limitKey && !isStepKey(row.limitKey) && { limit_key: keyTextOf(row.limitKey) }),
             ...(row.isSample && { sample: true }),
             ...(row.origin && batchOf(row) && { parent: { origin: row.origin } }),
           }

@@ -14,6 +14,7 @@ import {
   groupLimitChecks,
   keyLimitChecks,
   maxLimitedTypes,
+  maxPauseMs,
   noLimit,
   typeLimitChecks,
 } from '../../../../shared/job/limit-fields.ts';
@@ -89,9 +90,7 @@ export function toLimitChange(
 ): LimitChange {
   if (!groupForm.test(group))
     throw invalidField('node_group', `node_group is ${quoted(group)}; name the group whose limits to set`);
-  if (pauseMs !== undefined) whole(1, 366 * 86_400_000, ' ms')(pauseMs, 'pause_for');
-  if (pauseMs && limits?.paused === false)
-    throw invalidField('pause_for', 'pause_for contradicts paused: false; leave out one');
+  checkPause(pauseMs, limits);
   const types = toTypeChanges(limits?.types ?? {});
   if (pauseMs && types)
     throw invalidField('pause_for', 'pause_for pauses the whole group; change its types in another call');
@@ -119,6 +118,12 @@ export function toLimitChange(
   );
 }
 
+function checkPause(pauseMs: number | undefined, limits: { paused?: boolean | undefined } | null): void {
+  if (pauseMs === undefined) return;
+  whole(1, maxPauseMs, ' ms')(pauseMs, 'pause_for');
+  if (limits?.paused === false) throw invalidField('pause_for', 'pause_for contradicts paused: false; leave out one');
+}
+
 function toTypeChanges(types: Record<string, TypeLimits__Output>): LimitChange['types'] {
   texts(maxLimitedTypes)(Object.keys(types), 'limits.types');
   const changes = Object.entries(types).map(([type, limits]): [string, TypeLimitChange] => {
@@ -135,15 +140,17 @@ function toTypeChanges(types: Record<string, TypeLimits__Output>): LimitChange['
 }
 
 /** Converts a request to a change of the own limits of a key. Throws INVALID_ARGUMENT. */
-export function toKeyLimitChange(request: SetKeyLimitsRequest__Output): KeyLimitChange {
-  const { limits, clear } = request;
+export function toKeyLimitChange(request: SetKeyLimitsRequest__Output, now: number): KeyLimitChange {
+  const { limits, clear, pause_for: pauseMs } = request;
   groupCheck(request.node_group, 'node_group');
   requiredKeyCheck(request.limit_key, 'limit_key');
+  checkPause(pauseMs, limits);
   const change = given({
     maxRunning: checked(keyLimitChecks, limits, 'max_running'),
     startsPerSecond: checked(keyLimitChecks, limits, 'starts_per_second'),
     inOrder: limits?.in_order,
-    isPaused: trueOrRemoved(limits?.paused),
+    isPaused: pauseMs ? undefined : trueOrRemoved(limits?.paused),
+    pausedUntil: pauseMs && now + pauseMs,
   });
   if (clear) return { maxRunning: null, startsPerSecond: null, inOrder: null, ...change };
   if (change !== undefined) return change;

@@ -9,7 +9,7 @@
  */
 import { problemKind } from '../../../../shared/problems/problem-kinds.ts';
 import type { ShownProblem } from '../problems/overview.ts';
-import { keyOf } from '../problems/problem.ts';
+import { keyOf, withOpenFailures } from '../problems/problem.ts';
 
 /** A problem that a channel was told of, or is owed a notice about. */
 export interface Item {
@@ -19,6 +19,8 @@ export interface Item {
   told?: { at: number; count: number; isSolved: boolean; threadId: string; reasons?: string[] } | undefined;
   /** Whether the problem has come back after an end. */
   hasRelapsed?: boolean;
+  /** If further runs have failed after the channel was told of an end: the count at that end, and the first new failure. */
+  sinceEnd?: { before: number; since: number };
 }
 
 /** The state in which a notice tells an item. */
@@ -85,7 +87,8 @@ export function nextItems(
     const problem = byKey.get(item.key);
     byKey.delete(item.key);
     const hasRelapsed = item.problem.solvedAt > 0 && problem?.solvedAt === 0;
-    if (problem !== undefined) return [{ ...item, problem, ...(hasRelapsed && { hasRelapsed }) }];
+    if (problem !== undefined)
+      return [{ ...item, problem, ...(hasRelapsed && { hasRelapsed }), ...afterToldEnd(item, problem) }];
     const { told } = item;
     const isUntold = countsEnds(item.problem) ? item.problem.count > (told?.count ?? 0) : told === undefined;
     const isOwed = isLasting(item.problem) && isUntold && !isQuiet(item.problem);
@@ -114,6 +117,19 @@ export function nextItems(
       ? { ...item, told: { at: 0, threadId: '', ...told, count: problem.count, isSolved: problem.solvedAt > 0 } }
       : item;
   });
+}
+
+function afterToldEnd({ told, sinceEnd }: Item, { count, settled }: ShownProblem): Pick<Item, 'sinceEnd'> {
+  const isNew = told?.isSolved && count > told.count && sinceEnd?.before !== told.count;
+  return isNew && settled && settled.count >= told.count
+    ? { sinceEnd: { before: told.count, since: settled.openSince } }
+    : {};
+}
+
+/** Returns the problem as a notice gives it: with its open failures, and at its end with all since the last end that was told. */
+export function asTold({ problem, sinceEnd }: Item): ShownProblem {
+  const count = problem.solvedAt > 0 ? problem.count - (sinceEnd?.before ?? 0) : withOpenFailures(problem).count;
+  return { ...problem, count, since: sinceEnd?.since ?? problem.since };
 }
 
 /** Returns the items for a notice now, or none. Once one is due, it takes the ends of runs along that are still gathered. */

@@ -7,7 +7,7 @@ import { roughDuration } from '../../../../shared/time/duration.ts';
 import type { Notice, NoticeItem } from './channels/notice.ts';
 import { keyOf } from '../problems/problem.ts';
 import { type Batch, maxNoticeItems, openFirst } from './batches.ts';
-import type { Item } from './due-items.ts';
+import { asTold, type Item } from './due-items.ts';
 
 /** The parts of a notice that do not depend on its items. */
 export type Envelope = Pick<Notice, 'id' | 'at' | 'cluster' | 'channel' | 'consoleUrl'> & { language: Language };
@@ -115,7 +115,7 @@ function endOf({ problem: { kind, values, since, solvedAt }, told }: Item): 'ove
 }
 
 function toNoticeItem(item: Item, language: Language, consoleUrl: string): NoticeItem {
-  const { problem } = item;
+  const problem = asTold(item);
   const { kind, node_group, subject, rule, severity, since, count, cause, values, solvedAt } = problem;
   const t = words[language];
   const prefix = solvedAt === 0 ? '' : t[endOf(item)];

@@ -15,7 +15,7 @@ import {
   subjectOf,
   toProblem,
 } from './problem.ts';
-import type { CountedFailures } from './open-failures.ts';
+import type { CountedFailures, OpenRuns } from './open-failures.ts';
 import { covers, fromRule, type Rule } from './rules.ts';
 
 export interface Tally extends Problem {
@@ -96,6 +96,8 @@ export class Tallies {
     const isOpen = tally.count > 0 && tally.solvedAt === 0;
     if (++tally.streak < minCount && !isOpen && run.state !== 'SUCCEEDED') return;
     if (tally.count === 0) tally.seenAt = now;
+    else if (!isOpen && tally.values['solved_by'] !== 'quiet')
+      tally.settled = { count: tally.count, openSince: run.endedAt };
     tally.count += isOpen ? 1 : tally.streak;
     tally.solvedAt = 0;
   }
@@ -105,6 +107,16 @@ export class Tallies {
     const { solved_by: _solvedBy, ...values } = tally.values;
     tally.values = tally.solvedAt === 0 ? { ...values, ...names } : tally.values;
     tally.cause = run.state === 'SUCCEEDED' ? '' : causeIn(run);
+  }
+
+  /** Lets a tally show only these of its runs. Without any it stays as it is, until it is solved. */
+  showOpen(tally: Tally, open: OpenRuns | undefined): void {
+    if (open === undefined) return;
+    if (open.count >= tally.count) delete tally.settled;
+    else tally.settled = { count: tally.count - open.count, openSince: open.since };
+    if (open.newest.id === tally.instance_id) return;
+    tally.instance_id = open.newest.id;
+    this.newest.set(tally, open.newest);
   }
 
   solve(tally: Tally, by: string, now: number): void {

@@ -202,6 +202,15 @@ export class EndsReader {
   /** Describes the tallies that have grown, solves those that are over, and drops those that are not needed any more. */
   async #settle({ tallies, periods }: Reading, until: number, now: number): Promise<void> {
     const { store, catalog } = this.#deps;
+    for (const tally of tallies.all.filter(
+      ({ rule, kind, count, solvedAt }) => rule && kind !== 'SUCCEEDED' && count > 1 && !solvedAt,
+    )) {
+      const { filter, ...failures } = failuresOf(tally, ruleNamed(catalog, tally.rule), now);
+      tallies.showOpen(
+        tally,
+        await this.#openFailures.count(keyOf(tally), { ...failures, filter: { ...filter, until } }, now),
+      );
+    }
     for (const [tally, run] of tallies.newest)
       tallies.describe(tally, run, tally.values['of'] === 'task' ? await titleOf(store, run) : { task: run.taskId });
     for (const tally of tallies.all) {

@@ -14,12 +14,16 @@ export interface KnownWorker {
   host: string;
   pid: number;
   since: number;
+  /** Only trackers have one. */
+  address?: string | undefined;
 }
 
 export interface GoneWorker extends KnownWorker {
   lastSeen: number;
   /** Number of workers with which its group is complete again. 0 once it has been. */
   needed: number;
+  /** Whether it is a tracker that still answers at its address. */
+  answers?: boolean;
 }
 
 /** The workers of a partition. */
@@ -65,9 +69,9 @@ export function nextRecord(
   const crashed = [
     ...[...departures.values()].filter(({ isGraceful }) => !isGraceful),
     ...(takenAt === undefined ? [] : unheard.map((worker) => ({ ...worker, at: takenAt }))),
-  ].map(({ group, nodeId, incarnation, host, pid, since, at }): GoneWorker => {
+  ].map(({ group, nodeId, incarnation, host, pid, since, address, at }): GoneWorker => {
     const needed = Math.max(1, sizeOf(before.connected, group));
-    return { group, nodeId, incarnation, host, pid, since, lastSeen: at, needed };
+    return { group, nodeId, incarnation, host, pid, since, ...(address && { address }), lastSeen: at, needed };
   });
   const gone = [...new Map([...crashed, ...before.gone].map((worker) => [worker.incarnation, worker])).values()]
     .map((worker) => {

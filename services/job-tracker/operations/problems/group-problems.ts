@@ -4,19 +4,13 @@ import { formatInstant } from '../../../../shared/problems/problem-texts.ts';
 import { roughDuration } from '../../../../shared/time/duration.ts';
 import type { GroupWorkers } from '../../core/dispatch/group-workers.ts';
 import type { Worker } from '../../core/dispatch/worker.ts';
-import { oldestReadyAt } from '../../core/queue/oldest-ready.ts';
 import type { GroupQueue } from '../../core/queue/owned-groups.ts';
-import { explainSeparation } from '../status/explain/explain-separation.ts';
-import { explainReady, holdingLimit } from '../status/explain/explain.ts';
+import { stuckRun } from '../status/explain/explain-group.ts';
+import { holdingLimit } from '../status/explain/explain.ts';
 import { stateOf } from '../status/nodes/node-list.ts';
 import { splitPause, timedPauseEnd } from '../../store/group-limits.ts';
 import { readDemand } from '../../store/demand.ts';
-import type { ReadyRow } from '../../store/queue-rows.ts';
 import type { Finding, Problem } from './problem.ts';
-import { ruleFor } from '../../store/run-marks.ts';
-
-/** Wait of the oldest ready run from which a group has a problem. */
-const stuckMs = 10_000;
 
 /** The reasons for waiting that no running worker will end. */
 const workerReasons: readonly string[] = [
@@ -50,15 +44,9 @@ export function queueFindings(
 
 function waitFindings(group: GroupQueue, workers: GroupWorkers, clock: Clock, hasStalled: boolean): Finding[] {
   const { name, readyCount: count } = group;
-  const [aside] = group.ready.aside.firstRows();
-  const { since, first } =
-    group.types.limited.size === 0
-      ? { since: oldestReadyAt(group), first: group.ready.first() ?? aside }
-      : oldestWithoutLimit(group, workers, clock, hasStalled);
-  if (since === undefined || clock.now() - since <= stuckMs) return [];
-  const causes = first && explainReady({ ...first, nodeGroup: name }, ruleFor(first.policy), workers);
-  const { reason = '', message = '' } =
-    causes?.[0] ?? holdingLimit(group, clock) ?? explainSeparation(aside, workers) ?? {};
+  const stuck = stuckRun(group, workers, clock, hasStalled);
+  if (stuck === undefined) return [];
+  const { since, first, cause: { reason = '', message = '' } = {} } = stuck;
   // The rate may have a start left at this moment.
   if (reason === 'WAIT_REASON_START_RATE' || (reason === '' && group.gate.limits.startsPerSecond !== undefined))
     return [];
@@ -73,26 +61,6 @@ function waitFindings(group: GroupQueue, workers: GroupWorkers, clock: Clock, ha
     { ...found, kind: 'BACKLOG_OLD', since },
     ...(workerReasons.includes(String(reason)) ? [{ ...found, kind: 'NO_WORKER' } as const] : []),
   ];
-}
-
-/** Returns the oldest ready row in memory whose wait no limit of its type explains. */
-function oldestWithoutLimit(
-  { ready, types }: GroupQueue,
-  workers: GroupWorkers,
-  clock: Clock,
-  hasStalled: boolean,
-): { since: number | undefined; first: ReadyRow | undefined } {
-  const waitsForLimit = (type: string): boolean => {
-    if (types.isPaused(type)) return true;
-    const limit = types.reachedLimit(type, clock);
-    if (limit !== undefined) return workers.canRun(type) && !(limit === 'maxRunning' && hasStalled);
-    // The rate may have a start left at this moment.
-    return types.limited.get(type)?.limits.startsPerSecond !== undefined && workers.peek(type) !== undefined;
-  };
-  const [first] = [...ready.aside.firstRows(), ...ready.firstRows(), ...ready.further.rows]
-    .filter(({ type }) => !waitsForLimit(type))
-    .toSorted((a, b) => a.dueAt - b.dueAt);
-  return { since: first?.dueAt, first };
 }
 
 /** Finds the paused types for which jobs wait. */

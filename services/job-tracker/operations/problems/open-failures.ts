@@ -25,14 +25,54 @@ interface Failure {
   state: FailureState;
 }
 
-/** Finds out whether any failure of a problem is still open. */
+/** The open failures of a problem. */
+export interface OpenRuns {
+  count: number;
+  /** End of the first. */
+  since: number;
+  newest: InstanceRow;
+}
+
+/** Pause after a count for each run that it has read, so that large problems are counted less often. */
+const pausePerRunMs = 30;
+
+/** Finds out which failures of a problem are still open. */
 export class OpenFailures {
   readonly #store: RepairStore;
   /** The open failure that the last check of each problem has found, so that the next need not read the newer runs again. */
   readonly #lastOpen = lruCache<string, Failure>(10_000);
+  /** The time of the next count of each problem. */
+  readonly #countAt = lruCache<string, number>(10_000);
 
   constructor(store: RepairStore) {
     this.#store = store;
+  }
+
+  /** Counts the open failures of a problem. Undefined if it has none, has too many runs, or was counted lately. */
+  async count(
+    key: string,
+    { filter, includes = () => true }: CountedFailures,
+    now: number,
+  ): Promise<OpenRuns | undefined> {
+    const pauseMs = (this.#countAt.get(key) ?? 0) - now;
+    // A longer pause is left by a clock that was set back.
+    if (pauseMs > 0 && pauseMs <= 2 * maxRuns * pausePerRunMs) return undefined;
+    const failures = new FailureStates(this.#store);
+    let open: OpenRuns | undefined;
+    let read = 0;
+    for await (const rows of runPages(this.#store, { states: failedStates, ...filter })) {
+      this.#countAt.set(key, now + (read += rows.length) * pausePerRunMs);
+      if (read > maxRuns) return undefined;
+      const runs = rows.filter(includes);
+      await failures.add(runs);
+      for (const run of runs.filter((each) => failures.stateOf(each) === 'OPEN')) {
+        open ??= { count: 0, since: run.endedAt, newest: run };
+        open.count++;
+        open.since = Math.min(open.since, run.endedAt);
+        if (run.endedAt > open.newest.endedAt) open.newest = run;
+      }
+    }
+    return open;
   }
 
   /** Returns the most urgent state among the failures of a problem. It is OPEN if none of its runs is stored any more. */

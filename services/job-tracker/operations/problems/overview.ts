@@ -5,7 +5,7 @@ import { problemKind } from '../../../../shared/problems/problem-kinds.ts';
 import { headlineOf } from '../../../../shared/problems/problem-texts.ts';
 import type { Catalog } from '../../store/catalog/catalog.ts';
 import { type ChannelHealth, channelStates, endsReports, partitionReports, trackerReports } from './documents.ts';
-import { keyOf, type Problem, toProblem, worstFirst } from './problem.ts';
+import { keyOf, type Problem, toProblem, withOpenFailures, worstFirst } from './problem.ts';
 
 /** A problem with what the other documents say about it. */
 export interface ShownProblem extends Problem {
@@ -105,9 +105,21 @@ function marked(problems: readonly (Problem & { isStale: boolean })[], catalog: 
   });
 }
 
-/** Whether a problem belongs into lists and metrics. */
-export function isListed({ kind, solvedAt, isMuted }: ShownProblem): boolean {
-  return solvedAt === 0 && !isMuted && kind !== 'SUCCEEDED';
+/** Returns the problems that belong into lists and metrics. Of several rules that count the same failures, the worst stands. */
+export function listedProblems(problems: readonly ShownProblem[]): ShownProblem[] {
+  const counted = new Set<string>();
+  const isDouble = (problem: ShownProblem): boolean => {
+    const { kind, rule, instance_id: id, count } = problem;
+    if (rule === '' || !problemKind(kind).countsEnds) return false;
+    const names = [keyOf({ ...problem, rule: '' }), `${kind} ${id} ${count}`];
+    const isKnown = names.some((name) => counted.has(name));
+    for (const name of names) counted.add(name);
+    return isKnown;
+  };
+  return problems
+    .filter(({ kind, solvedAt, isMuted }) => solvedAt === 0 && !isMuted && kind !== 'SUCCEEDED')
+    .map(withOpenFailures)
+    .filter((problem) => !isDouble(problem));
 }
 
 export function toProblemMessage(problem: ShownProblem): ProblemMessage {

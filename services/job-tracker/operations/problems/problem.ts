@@ -23,6 +23,8 @@ export interface Problem extends WordedProblem {
   solvedAt: number;
   /** Name of the check that has found it, if that does not run in each round. */
   check?: string;
+  /** For a problem that counts failures: how many of them are no longer open, and the end of the first open one. */
+  settled?: { count: number; openSince: number };
 }
 
 /** A problem that was just found. Without `since`, it began when it was first found. */
@@ -33,6 +35,12 @@ export const maxProblems = 200;
 const maxCauseCharacters = 200;
 /** Distance from the present beyond which a stored time is left by a clock that was set back. */
 export const maxAheadMs = 60_000;
+
+/** Returns a problem as users see it. The stored `count` and `since` cover its whole incident, by which notices are paced. */
+export function withOpenFailures<P extends Problem>(problem: P): P {
+  const { count, settled } = problem;
+  return settled ? { ...problem, count: count - settled.count, since: settled.openSince } : problem;
+}
 
 /** Returns the identity of a problem. */
 export function keyOf(problem: Partial<Problem>): string {

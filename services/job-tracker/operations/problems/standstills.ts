@@ -14,7 +14,7 @@ import { type GuardedRuns, type GuardedTask, taskName } from '../../features/sch
 import { isOncePerPeriod } from '../../features/schedules/periods/periods.ts';
 import { explainKey } from '../status/explain/explain-key.ts';
 import { newestRuns } from '../../store/find-runs.ts';
-import { isStepKey, keyTextOf, mainKeyOf, stepKeyOf } from '../../store/key-store.ts';
+import { countsAll, isStepKey, keyTextOf, mainKeyOf, stepKeyOf } from '../../store/key-store.ts';
 import { findKeyTotals } from '../status/limits/key-totals.ts';
 import type { InstanceRow, WithStatus } from '../../store/status-store.ts';
 import type { JoinStore } from '../../features/schedules/followers/join.ts';
@@ -47,7 +47,7 @@ export interface Suspects {
 /** Maximum number of stalled runs whose tasks are read in one round. */
 const maxSubjectReads = 50;
 const maxStoredBusy = 100;
-const [maxCounted, maxLimitedKeys, maxPausedKeys] = [1_000, 1_000, 20];
+const [maxCheckedKeys, maxPausedKeys] = [1_000, 20];
 const isOfRetries = ({ check = '' }: Problem): boolean => check.startsWith('retries ');
 
 /** Distance to the next time of a schedule from which a discarded time is a problem, whatever has caused it. */
@@ -262,7 +262,7 @@ export class Standstills {
     isRetry = false,
   ): Promise<Finding[]> {
     const { store, groups, clock } = this.#deps;
-    const [row, main] = isStepKey(key) ? [] : await store.status.findKeys(nodeGroup, [key, mainKeyOf(key)], maxCounted);
+    const [row, main] = isStepKey(key) ? [] : await store.status.findKeys(nodeGroup, [key, mainKeyOf(key)], countsAll);
     if (!row?.held || !main || (isRetry && row.holder !== why.instance_id)) return [];
     const { reason } = explainKey(nodeGroup, row, groups.groups.get(nodeGroup)?.keyLimits ?? {}, clock.now(), main);
     if (reason !== 'WAIT_REASON_KEY_RUNNING') return [];
@@ -293,10 +293,11 @@ export class Standstills {
 
   async #pausedKeys(nodeGroup: string): Promise<Finding[]> {
     const { status } = this.#deps.store;
-    const limited = await status.findKeys(nodeGroup, await status.listKeys(nodeGroup, 'limits', '', maxLimitedKeys), 1);
+    const limited = await status.findKeys(nodeGroup, await status.listKeys(nodeGroup, 'pause', '', maxCheckedKeys), 1);
     const paused = limited.flatMap(({ key, ownLimits }) => (ownLimits.isPaused ? [key, stepKeyOf(key)] : []));
-    return (await findKeyTotals(this.#deps.store, nodeGroup, paused, maxCounted))
+    return (await findKeyTotals(this.#deps.store, nodeGroup, paused))
       .filter(({ held }) => held > 0)
+      .toSorted((a, b) => b.held - a.held)
       .slice(0, maxPausedKeys)
       .map(({ key, held }) => ({ kind: 'KEY_PAUSED', node_group: nodeGroup, subject: keyTextOf(key), count: held }));
   }

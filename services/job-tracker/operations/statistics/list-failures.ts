@@ -13,6 +13,8 @@ import { causeOf, failedStates } from '../../core/reads/failure-cause.ts';
 import { type Evidence, evidenceOf } from './release-evidence.ts';
 import { toRelease } from './series.ts';
 import { partAt, partsOfRange, type TimeRange, timeRange } from './time-range.ts';
+import type { SearchClock } from '../../core/reads/paging.ts';
+import { openOnes } from '../../core/reads/repairs/open-ones.ts';
 import { enclosingRunOf } from '../../core/reads/enclosing-run.ts';
 import { partSchedules } from '../../features/schedules/lists/part-schedules.ts';
 import { pageOf, pageSize } from '../../../../shared/grpc/pages.ts';
@@ -20,11 +22,14 @@ import { pageOf, pageSize } from '../../../../shared/grpc/pages.ts';
 export interface FailureDeps {
   store: RepairStore & WithStatus<'listInstances' | 'findJobs' | 'findInstance'> & { statistics: StatisticsStore };
   searches: Searches;
+  clock: SearchClock;
 }
 
 const pageRows = 1_000;
-/** Maximum number of failed runs that one call reads. */
+/** Maximum number of failed runs that one call counts. */
 const maxRuns = 30_000;
+/** Time after which a call ends its search for further open failures. */
+const openSearchMs = 5_000;
 const [maxTypes, maxMessage, maxReleases] = [10, 2_000, 1_000];
 /** Number of characters by which the errors of a run and its part are the same. */
 const comparedLength = 100;
@@ -52,49 +57,19 @@ interface Cause {
 
 /** Lists the causes of failed runs in a time range. The runs are read again each time, so the reply misses none. */
 export async function listFailures(
-  { store, searches }: FailureDeps,
+  deps: FailureDeps,
   request: ListFailuresRequest__Output,
   now: number,
 ): Promise<ListFailuresResponse> {
+  const { store } = deps;
   const range = timeRange(request.time_from, request.time_before, now, 24 * hourMs);
   const limit = pageSize(request.page_size, 50, 500);
-  const max = pageSize(request.max_runs, maxRuns, maxRuns, 'max_runs');
   const nodeGroup = chosenGroups(request.node_group, request.node_groups);
-  const filter = {
-    nodeGroup,
-    taskId: '',
-    type: request.type,
-    worker: request.task_tracker,
-    states: failedStates,
-    ...range,
-    limit: Math.min(max, pageRows),
-  };
-  const failures = new FailureStates(store);
-  const tally = new CauseTally(range, failures);
-  const scheduleOf = partSchedules(store);
-  let before: number | undefined;
-  let searchedAfter = 0;
-  for (let pages = 1; ; pages++) {
-    const page = await searches.run(() => store.status.listInstances({ ...filter, before }));
-    await failures.add(page.rows);
-    for (const row of page.rows) {
-      const parent = await enclosingRunOf(store, row);
-      tally.add({
-        ...row,
-        parent,
-        schedule: parent === undefined && row.scheduledAt > 0 ? row.taskId : await scheduleOf(row),
-      });
-    }
-    before = page.nextBefore;
-    if (before === undefined) break;
-    searchedAfter = page.rows.at(-1)?.createdAt ?? searchedAfter;
-    // Some pages may be empty.
-    if (pages * pageRows >= max) break;
-  }
+  const { tally, isCut, searchedAfter, mayLackOpen } = await readFailures(deps, request, range);
   const releases = await store.statistics.listReleases(nodeGroup, range.until, maxReleases);
   const sorted = [...tally.causes()].toSorted(([, a], [, b]) => compareCauses(request, a, b));
   // Failures that were not read may have been of any cause.
-  const knownFrom = before === undefined && request.task_tracker === '' ? range.from : Infinity;
+  const knownFrom = !isCut && request.task_tracker === '' ? range.from : Infinity;
   const evidence = async (cause: Cause): Promise<Evidence | undefined> => {
     // A release of workers cannot cause a missed time.
     if (cause.newest.state === 'MISSED') return undefined;
@@ -106,7 +81,63 @@ export async function listFailures(
   const known = await Promise.all(shown.slice(0, maxCausesWithEvidence).map(([, cause]) => evidence(cause)));
   const causes = shown.map(([id, cause], i) => toCause(id, cause, known[i]));
   const open = sorted.reduce((sum, [, { states }]) => sum + states.OPEN, 0);
-  return { causes, more, open, next_page_token: nextToken, searched_after: before === undefined ? 0 : searchedAfter };
+  return {
+    causes,
+    more,
+    open,
+    next_page_token: nextToken,
+    searched_after: isCut ? searchedAfter : 0,
+    ...(mayLackOpen && { more_open: true }),
+  };
+}
+
+/** Counts the newest failed runs, and with `open_first` also the open ones among those before them. */
+async function readFailures(
+  { store, searches, clock }: FailureDeps,
+  request: ListFailuresRequest__Output,
+  range: TimeRange,
+): Promise<{ tally: CauseTally; isCut: boolean; searchedAfter: number; mayLackOpen: boolean }> {
+  const max = pageSize(request.max_runs, maxRuns, maxRuns, 'max_runs');
+  const filter = {
+    nodeGroup: chosenGroups(request.node_group, request.node_groups),
+    taskId: '',
+    type: request.type,
+    worker: request.task_tracker,
+    states: failedStates,
+    ...range,
+  };
+  const failures = new FailureStates(store);
+  const tally = new CauseTally(range, failures);
+  const scheduleOf = partSchedules(store);
+  const openOf = openOnes(store, failures);
+  const stopAt = clock.monotonic() + openSearchMs;
+  let before: number | undefined;
+  let [searchedAfter, foundOpen] = [0, 0];
+  /** Reads the next page, and counts all its runs or only the open ones. */
+  const read = async (countsAll: boolean): Promise<void> => {
+    const rows = countsAll ? Math.min(max, pageRows) : pageRows;
+    const page = await searches.run(() => store.status.listInstances({ ...filter, before, limit: rows }));
+    await failures.add(page.rows);
+    const open = request.open_first ? await openOf(page.rows) : [];
+    foundOpen += open.length;
+    for (const row of countsAll ? page.rows : open) {
+      const parent = await enclosingRunOf(store, row);
+      tally.add({
+        ...row,
+        parent,
+        schedule: parent === undefined && row.scheduledAt > 0 ? row.taskId : await scheduleOf(row),
+      });
+    }
+    before = page.nextBefore;
+    if (countsAll) searchedAfter = page.rows.at(-1)?.createdAt ?? searchedAfter;
+  };
+  const hasMore = (): boolean => before !== undefined;
+  // Some pages may be empty.
+  for (let pages = 0; pages === 0 || (hasMore() && pages * pageRows < max); pages++) await read(true);
+  const isCut = hasMore();
+  const wantsOpen = (): boolean => request.open_first && foundOpen < max && clock.monotonic() < stopAt;
+  while (hasMore() && wantsOpen()) await read(false);
+  return { tally, isCut, searchedAfter, mayLackOpen: hasMore() };
 }
 
 function compareCauses(

@@ -15,7 +15,7 @@ import {
   splitPause,
   timedPauseEnd,
 } from '../../store/group-limits.ts';
-import { allKeys, type KeyLimitChange, type KeyLimits, type LimitKey } from '../../store/key-store.ts';
+import { allKeys, type KeyLimitChange, type KeyLimits, type LimitKey, type Rest } from '../../store/key-store.ts';
 import type { WithStatus } from '../../store/status-store.ts';
 import type { Dispatcher } from '../../core/dispatch/dispatcher.ts';
 
@@ -74,7 +74,14 @@ export class LimitSetting {
       requireExpected(expected, toKeyLimits(stored?.ownLimits ?? {}));
       const transition = this.#limitKey(this.#groupOf(nodeGroup), key, stored?.ownLimits ?? {}, change);
       return new Promise((resolve, reject) => {
-        pipeline.add(transition, (_outcome, error) => (error ? reject(error) : resolve(transition.limits)));
+        const settle = (_outcome: unknown, error: unknown): void =>
+          error ? reject(error) : resolve(transition.limits);
+        if (change.pausedUntil === undefined) return pipeline.add(transition, settle);
+        const rest: Rest = { kind: 'rest', partition: transition.partition, nodeGroup, key, until: change.pausedUntil };
+        pipeline.addPair(
+          { transition, settle: (_outcome, error) => error && reject(error), bytes: 0 },
+          { transition: rest, settle },
+        );
       });
     });
   }
@@ -118,7 +125,7 @@ export class LimitSetting {
     });
   }
 
-  #limitKey(group: GroupQueue, key: string, before: KeyLimits, change: KeyLimitChange): LimitKey {
+  #limitKey(group: GroupQueue, key: string, before: KeyLimits, { pausedUntil, ...change }: KeyLimitChange): LimitKey {
     // The commit then ends with the turns of the keys.
     group.keyLimits ??= {};
     const limits = Object.fromEntries(Object.entries({ ...before, ...change }).filter(([, value]) => value !== null));
@@ -128,7 +135,7 @@ export class LimitSetting {
       nodeGroup: group.name,
       key,
       limits,
-      endsRest: change.isPaused === null || undefined,
+      endsRest: change.isPaused === null || pausedUntil !== undefined || undefined,
     };
   }
 }

@@ -1,6 +1,7 @@
 import { invalidField } from '../../../../shared/errors/lts-error.ts';
 import type { ListLogsRequest__Output } from '../../../../shared/grpc/generated/lts/v1/ListLogsRequest.ts';
 import type { ListLogsResponse } from '../../../../shared/grpc/generated/lts/v1/ListLogsResponse.ts';
+import { logFilter } from '../../../../shared/job/log-filter.ts';
 import { type LogStore, RunLog } from '../../core/reads/run-log.ts';
 import { findInstance, type FindDeps } from '../../core/reads/find-instance.ts';
 import { toLogLine } from '../../core/reads/instance-views.ts';
@@ -22,7 +23,7 @@ export async function listLogs(
   const after = end === undefined ? (place ?? 0) : await log.lastLine(last, end);
   const page = await log.page(after, limit, end);
   return {
-    lines: page.rows.map(toLogLine),
+    lines: page.rows.map(toLogLine).filter(logFilter(request)),
     next_page_token: page.nextAfter === undefined ? '' : String(page.nextAfter),
     start_token: end === undefined || after === 0 ? '' : String(after),
   };

@@ -1,5 +1,6 @@
 import type { ListQueuesRequest__Output } from '../../../../shared/grpc/generated/lts/v1/ListQueuesRequest.ts';
 import type { Queue } from '../../../../shared/grpc/generated/lts/v1/Queue.ts';
+import type { Clock } from '../../../../shared/time/clock.ts';
 import type { WorkerDirectory } from '../../core/dispatch/worker-directory.ts';
 import type { UnclaimedFeedback } from '../../core/feedback/unclaimed-feedback.ts';
 import type { Ownership } from '../../core/ownership/ownership.ts';
@@ -7,6 +8,7 @@ import type { OwnedGroups } from '../../core/queue/owned-groups.ts';
 import type { WithStatus } from '../../store/status-store.ts';
 import { toQueue } from '../../core/reads/instance-views.ts';
 import { toTypeRules } from '../../core/dispatch/declared-types.ts';
+import { explainGroup } from './explain/explain-group.ts';
 
 export interface QueueDeps {
   store: WithStatus<'countFeedback' | 'countBackoffs'>;
@@ -14,11 +16,12 @@ export interface QueueDeps {
   groups: OwnedGroups;
   directory: WorkerDirectory;
   unclaimed: UnclaimedFeedback;
+  clock: Clock;
 }
 
 /** Lists the queues of every group that has jobs, workers or owed results here. */
 export async function listQueues(
-  { store, ownership, groups, directory, unclaimed }: QueueDeps,
+  { store, ownership, groups, directory, unclaimed, clock }: QueueDeps,
   { node_group }: ListQueuesRequest__Output,
 ): Promise<Queue[]> {
   ownership.requireAccepting();
@@ -30,6 +33,11 @@ export async function listQueues(
     ...[...directory.all()].map((worker) => worker.group),
   ]);
   const wanted = [...names].filter((name) => node_group === '' || name === node_group).sort();
+  const causeOf = (name: string): Pick<Queue, 'cause'> => {
+    const group = groups.groups.get(name);
+    const cause = group && explainGroup(group, directory.ofGroup(name), clock);
+    return cause ? { cause } : {};
+  };
   return wanted.map((name) => ({
     ...toQueue(
       name,
@@ -40,5 +48,6 @@ export async function listQueues(
     ),
     ...(node_group !== '' && { declared_rules: toTypeRules(directory.ofGroup(name).declared) }),
     ...(backoffs.has(name) && { in_backoff: backoffs.get(name) ?? 0 }),
+    ...causeOf(name),
   }));
 }

@@ -19,7 +19,7 @@ import { shellWord } from '../../../../shared/text/shell-word.ts';
 import { planEarlyWake, withDueEntry } from '../../../../shared/workflow/early-wake.ts';
 import { type JournalEntry, readJournal } from '../../../../shared/workflow/journal.ts';
 import { journalOf } from '../../core/queue/stored-journal.ts';
-import type { Hurry } from '../../store/key-store.ts';
+import { type Hurry, mainKeyOf } from '../../store/key-store.ts';
 
 export interface RunNowDeps extends ExplainDeps {
   ownership: Ownership;
@@ -56,18 +56,24 @@ export async function runNow(
 }
 
 /** Commits the move of a run to the front, with the change of its journal. Returns whether the run was moved. */
-export function hurry(
-  { ownership, groups, pipeline, follow, clock }: RunNowDeps,
-  { id, nodeGroup }: InstanceRow,
+export async function hurry(
+  { store, ownership, groups, pipeline, follow, clock }: RunNowDeps,
+  { id, nodeGroup, limitKey }: InstanceRow,
   checkpoint: Hurry['checkpoint'],
 ): Promise<boolean> {
+  const [key] = limitKey ? await store.status.findKeys(nodeGroup, [mainKeyOf(limitKey)], 0) : [];
+  // An urgent run would pass the timed pause of its key.
+  const onlyWakes = (key?.restsUntil ?? 0) > clock.now() || undefined;
   const partition = ownership.require(nodeGroup);
   return new Promise((resolve, reject) => {
-    pipeline.add({ kind: 'hurry', partition, nodeGroup, id, at: clock.now(), checkpoint }, (outcome, error) => {
-      if (error !== undefined) return reject(error);
-      follow.hurried(groups.group(nodeGroup, partition), id, outcome);
-      resolve(outcome.left !== undefined);
-    });
+    pipeline.add(
+      { kind: 'hurry', partition, nodeGroup, id, at: clock.now(), checkpoint, ...(onlyWakes && { onlyWakes }) },
+      (outcome, error) => {
+        if (error !== undefined) return reject(error);
+        follow.hurried(groups.group(nodeGroup, partition), id, outcome);
+        resolve(outcome.left !== undefined);
+      },
+    );
   });
 }
 

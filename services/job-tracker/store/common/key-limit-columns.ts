@@ -16,6 +16,16 @@ export const keyLimitColumns =
 export const hasOwnLimits =
   '(max_running IS NOT NULL OR starts_per_second IS NOT NULL OR in_order IS NOT NULL OR paused IS NOT NULL)';
 
+/** Selects those that have a pause or a rest. */
+export const hasPause = '(paused IS NOT NULL OR rests_until IS NOT NULL)';
+
+/** Returns the query of `listLargestKeys`. `counters` selects limit_key, due and running for each counter of a group. */
+export function largestKeysText(counters: string, limit: string): string {
+  return `SELECT CASE WHEN substr(limit_key, 1, 1) = '^' THEN substr(limit_key, 4) ELSE limit_key END AS name
+    FROM (${counters}) c WHERE substr(limit_key, 1, 1) <> '~' AND due + running > 0
+    GROUP BY 1 ORDER BY sum(due) DESC, sum(running) DESC, 1 LIMIT ${limit}`;
+}
+
 /** The phases of a keyed run, in the order of their codes in the index of keys. */
 export const keyPhases = { notDue: 0, retrying: 1, held: 2, ready: 3, running: 4 } as const;
 

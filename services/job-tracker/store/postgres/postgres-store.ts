@@ -46,7 +46,7 @@ import { keepTimelines, timelinesOf } from './connections/timelines.ts';
 import { FeedbackReads } from './reads/feedback-reads.ts';
 import { ServerHealth } from './connections/health.ts';
 import { InstanceReads } from './reads/instance-reads.ts';
-import { findKeys, listKeyHolds, listKeys } from './reads/key-reads.ts';
+import { findKeys, listKeyHolds, listKeys, listLargestKeys } from './reads/key-reads.ts';
 import { Lanes } from './connections/lanes.ts';
 import type { FunctionSet } from './function-sets.ts';
 import type { Migration } from './migrate.ts';
@@ -172,6 +172,7 @@ class PostgresStore implements QueueStore {
       findSchedule,
       findPastSchedule,
       listKeys,
+      listLargestKeys,
       findKeys,
       listKeyHolds,
       countBackoffs,

@@ -31,8 +31,8 @@ export function explainKey(nodeGroup: string, row: KeyRow, ofAll: KeyLimits, now
     };
   if (restsUntil > now)
     return {
-      reason: 'WAIT_REASON_KEY_RATE',
-      message: `a runner has asked ${wholeKey} to rest for another ${roughDuration(restsUntil - now)}; "lts key resume ${names}" ends that`,
+      reason: 'WAIT_REASON_KEY_PAUSED',
+      message: `an operator or a runner has asked ${wholeKey} to rest for another ${roughDuration(restsUntil - now)}; "lts key resume ${names}" ends that`,
       until: restsUntil,
     };
   const hold = explainHold(row, limits, key);

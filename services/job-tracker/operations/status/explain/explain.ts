@@ -7,7 +7,7 @@ import { roughDuration } from '../../../../../shared/time/duration.ts';
 import { mayRun } from '../../../core/dispatch/choose-worker.ts';
 import type { GroupWorkers } from '../../../core/dispatch/group-workers.ts';
 import type { Worker } from '../../../core/dispatch/worker.ts';
-import { splitPause } from '../../../store/group-limits.ts';
+import { splitPause, timedPauseEnd } from '../../../store/group-limits.ts';
 import { busyOf, type GroupQueue } from '../../../core/queue/owned-groups.ts';
 import type { PlacementRule } from '../../../store/placement-rule.ts';
 import type { ReadyRow } from '../../../store/queue-rows.ts';
@@ -79,7 +79,9 @@ export function explain(input: ExplainInput): WaitCause[] {
   if (instance.state !== 'READY') return [];
   if (input.ownLimit !== undefined) return limit === undefined ? [input.ownLimit] : [input.ownLimit, limit];
   const causes = input.apart ? [input.apart] : explainReady(instance, placement, workers, input.ahead);
-  if (limit !== undefined) causes.push(limit);
+  // Nothing else helps while the group is paused.
+  if (limit?.reason === 'WAIT_REASON_PAUSED') causes.unshift(limit);
+  else if (limit !== undefined) causes.push(limit);
   if (before > 0)
     causes.push({
       reason: 'WAIT_REASON_BEHIND_OTHERS',
@@ -232,6 +234,7 @@ export function holdingLimit(group: GroupQueue | undefined, clock: Clock): WaitC
   const { name, gate } = group;
   const executing = busyOf(group);
   const { maxRunning, startsPerSecond } = gate.limits;
+  const pausedUntil = timedPauseEnd(gate.limits);
   const running = `${counted(executing, 'task')} of group ${name} ${executing === 1 ? 'runs' : 'run'}`;
   switch (gate.reachedLimit(executing, clock)) {
     case 'maxRunning':
@@ -239,6 +242,7 @@ export function holdingLimit(group: GroupQueue | undefined, clock: Clock): WaitC
         return {
           reason: 'WAIT_REASON_PAUSED',
           message: `group ${name} is paused; "lts queue resume ${name}" lets it start jobs again`,
+          ...(pausedUntil && { until: pausedUntil }),
         };
       return {
         reason: 'WAIT_REASON_MAX_RUNNING',

@@ -1,28 +1,22 @@
 /* Adds up the counters that a key has at its depths, since users know only the key. */
-import { counterOf, depthOfCounter, type KeyRow, mainKeyOf, maxKeyDepth } from '../../../store/key-store.ts';
+import { counterOf, countsAll, depthOfCounter, type KeyRow, mainKeyOf, maxKeyDepth } from '../../../store/key-store.ts';
 import type { WithStatus } from '../../../store/status-store.ts';
 
 type Store = WithStatus<'listKeys' | 'findKeys'>;
 
 /** A main key with the runs of all its depths. */
-export type KeyTotal = Pick<KeyRow, 'key' | 'ownLimits' | 'running' | 'ready' | 'held'>;
+export type KeyTotal = Pick<KeyRow, 'key' | 'ownLimits' | 'restsUntil' | 'running' | 'ready' | 'held'>;
 
 /** Like `findKeys`, with one total for each main key. A key of steps counts only if `keys` has it, after its main key. */
-export async function findKeyTotals(
-  store: Store,
-  nodeGroup: string,
-  keys: readonly string[],
-  maxCounted: number,
-): Promise<KeyTotal[]> {
+export async function findKeyTotals(store: Store, nodeGroup: string, keys: readonly string[]): Promise<KeyTotal[]> {
   const mainKeys = keys.filter((key) => key === mainKeyOf(key));
   const depths = mainKeys.length === 0 ? [] : await depthsInUse(store, nodeGroup);
   const counters = depths.flatMap((depth) => mainKeys.map((key) => counterOf(key, depth)));
   const totals = new Map<string, KeyTotal>();
-  for (const row of await store.status.findKeys(nodeGroup, [...keys, ...counters], maxCounted)) {
+  for (const row of await store.status.findKeys(nodeGroup, [...keys, ...counters], countsAll)) {
     const key = mainKeyOf(row.key);
-    const total = totals.getOrInsert(key, { key, ownLimits: row.ownLimits, running: 0, ready: 0, held: 0 });
-    for (const count of ['running', 'ready', 'held'] as const)
-      total[count] = Math.min(total[count] + row[count], maxCounted);
+    const total = totals.getOrInsert(key, { ...row, key, running: 0, ready: 0, held: 0 });
+    for (const count of ['running', 'ready', 'held'] as const) total[count] += row[count];
   }
   return [...totals.values()];
 }

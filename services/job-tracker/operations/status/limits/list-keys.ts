@@ -2,7 +2,7 @@ import type { Key } from '../../../../../shared/grpc/generated/lts/v1/Key.ts';
 import type { ListKeysRequest__Output } from '../../../../../shared/grpc/generated/lts/v1/ListKeysRequest.ts';
 import type { ListKeysResponse } from '../../../../../shared/grpc/generated/lts/v1/ListKeysResponse.ts';
 import { groupCheck, limitKeyCheck } from '../../../../../shared/job/job-names.ts';
-import { maxCountedKeyRuns } from '../../../../../shared/job/limit-fields.ts';
+import type { Clock } from '../../../../../shared/time/clock.ts';
 import type { Ownership } from '../../../core/ownership/ownership.ts';
 import type { OwnedGroups } from '../../../core/queue/owned-groups.ts';
 import { type KeyLimits, keyTextOf, limitsInForce, mainKeyOf, storedKeyOf } from '../../../store/key-store.ts';
@@ -11,7 +11,8 @@ import { toKeyLimits } from '../../../core/reads/limit-views.ts';
 import { findKeyTotals, type KeyTotal } from './key-totals.ts';
 
 export interface KeyListDeps {
-  store: WithStatus<'listKeys' | 'findKeys'>;
+  store: WithStatus<'listKeys' | 'listLargestKeys' | 'findKeys'>;
+  clock: Pick<Clock, 'now'>;
   ownership: Pick<Ownership, 'require'>;
   groups: OwnedGroups;
 }
@@ -19,7 +20,7 @@ export interface KeyListDeps {
 /** Maximum number of keys from each source of a list. */
 const maxListedKeys = 200;
 
-/** Lists keys of a group. A group may have millions, so only some are compared. */
+/** Lists the largest keys of a group, and the first of the others by name. */
 export async function listKeys(deps: KeyListDeps, request: ListKeysRequest__Output): Promise<ListKeysResponse> {
   const { node_group: nodeGroup, limit_key: only, own_limits_only: isPaged, page_token: after } = request;
   groupCheck(nodeGroup, 'node_group');
@@ -33,27 +34,23 @@ export async function listKeys(deps: KeyListDeps, request: ListKeysRequest__Outp
       : isPaged
         ? [await status.listKeys(nodeGroup, 'limits', storedKeyOf(after), maxListedKeys + 1)]
         : [
-            runningKeys(deps.groups, nodeGroup),
-            await status.listKeys(nodeGroup, 'limits', '', maxListedKeys + 1),
+            await status.listLargestKeys(nodeGroup, maxListedKeys + 1),
             await status.listKeys(nodeGroup, 'runs', '', maxListedKeys + 1),
+            await status.listKeys(nodeGroup, 'pause', '', maxListedKeys + 1),
+            await status.listKeys(nodeGroup, 'limits', '', maxListedKeys + 1),
           ];
   const names = new Set(sources.flatMap((source) => source.slice(0, maxListedKeys).map(mainKeyOf)));
   const more = sources.some((source) => source.length > maxListedKeys);
-  const rows = await findKeyTotals(deps.store, nodeGroup, [...names], maxCountedKeyRuns);
-  if (!isPaged) rows.sort((a, b) => b.held - a.held || b.running - a.running || (a.key < b.key ? -1 : 1));
+  const rows = await findKeyTotals(deps.store, nodeGroup, [...names]);
+  if (!isPaged)
+    rows.sort((a, b) => b.held + b.ready - a.held - a.ready || b.running - a.running || (a.key < b.key ? -1 : 1));
   const ofAll = deps.groups.groups.get(nodeGroup)?.keyLimits ?? {};
-  const keys = only !== '' && rows.length === 0 ? [{ limit_key: only }] : rows.map((row) => toKey(row, ofAll));
+  const keys =
+    only !== '' && rows.length === 0 ? [{ limit_key: only }] : rows.map((row) => toKey(row, ofAll, deps.clock.now()));
   return { keys, more, next_page_token: isPaged && more ? keyTextOf(rows.at(-1)?.key ?? '') : '' };
 }
 
-/** Returns the keys that run, then those whose runs are first in the queue. */
-function runningKeys({ executions, groups }: OwnedGroups, nodeGroup: string): string[] {
-  const running = [...executions.values()].filter((execution) => execution.nodeGroup === nodeGroup);
-  const runs = [...running, ...(groups.get(nodeGroup)?.ready.rows() ?? [])];
-  return [...new Set(runs.flatMap(({ policy }) => policy.limitKey ?? []))];
-}
-
-function toKey({ key, running, ready, held, ownLimits }: KeyTotal, ofAll: KeyLimits): Key {
+function toKey({ key, running, ready, held, ownLimits, restsUntil = 0 }: KeyTotal, ofAll: KeyLimits, now: number): Key {
   return {
     limit_key: keyTextOf(key),
     running,
@@ -61,5 +58,6 @@ function toKey({ key, running, ready, held, ownLimits }: KeyTotal, ofAll: KeyLim
     held,
     own_limits: toKeyLimits(ownLimits) ?? null,
     limits: toKeyLimits(limitsInForce(ownLimits, ofAll)) ?? {},
+    ...(restsUntil > now && !ownLimits.isPaused && { paused_until: restsUntil }),
   };
 }

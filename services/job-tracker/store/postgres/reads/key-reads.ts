@@ -1,5 +1,14 @@
-import { hasOwnLimits, type KeyData, keyLimitColumns, keyPhases, keyRowOf } from '../../common/key-limit-columns.ts';
-import type { KeyHold, KeyRow } from '../../key-store.ts';
+import { stateCodes } from '../../common/codes.ts';
+import {
+  hasOwnLimits,
+  hasPause,
+  type KeyData,
+  keyLimitColumns,
+  keyPhases,
+  keyRowOf,
+  largestKeysText,
+} from '../../common/key-limit-columns.ts';
+import type { KeyHold, KeyRow, KeyTrait } from '../../key-store.ts';
 import { arrayText } from '../commit/array-text.ts';
 import type { RunStatement } from '../connections/ordered-calls.ts';
 import { own } from '../function-sets.ts';
@@ -14,7 +23,16 @@ const namesTexts = {
     SELECT ${keyAfter('$2')}, 1 UNION ALL SELECT ${keyAfter('k.name')}, n + 1 FROM k WHERE k.name IS NOT NULL AND n < $3)
     SELECT name FROM k WHERE name IS NOT NULL`,
   limits: `SELECT name FROM lts.limit_key WHERE group_id = ${groupId} AND name > $2 AND ${hasOwnLimits} ORDER BY name LIMIT $3`,
+  pause: `SELECT name FROM lts.limit_key WHERE group_id = ${groupId} AND name > $2 AND ${hasPause} ORDER BY name LIMIT $3`,
 };
+
+const isRunning = `(state >= ${stateCodes.EXECUTING} OR is_handed_over IS TRUE)`;
+const largestText = largestKeysText(
+  `SELECT limit_key, count(*) FILTER (WHERE ${isRunning}) AS running,
+    count(*) FILTER (WHERE NOT ${isRunning} AND (state = ${stateCodes.READY} OR due_at = ${own}held_by_key())) AS due
+    FROM lts.live WHERE group_id = ${groupId} AND limit_key IS NOT NULL GROUP BY limit_key`,
+  '$2',
+);
 
 const runsIn = (phase: string, limit: string): string => `FROM ${own}key_runs(g.group_id, v.key, '${phase}', ${limit})`;
 const counts = Object.keys(keyPhases).map((phase) => `(SELECT count(*) ${runsIn(phase, '$3')}) AS "${phase}"`);
@@ -31,11 +49,16 @@ const rowsText = `SELECT v.key, ${keyLimitColumns}, k.wake_at AS "wakeAt", k.res
 export async function listKeys(
   query: RunStatement,
   nodeGroup: string,
-  having: 'runs' | 'limits',
+  having: KeyTrait,
   after: string,
   limit: number,
 ): Promise<string[]> {
   const { rows } = await query<{ name: string }>(namesTexts[having], [nodeGroup, after, limit]);
+  return rows.map(({ name }) => name);
+}
+
+export async function listLargestKeys(query: RunStatement, nodeGroup: string, limit: number): Promise<string[]> {
+  const { rows } = await query<{ name: string }>(largestText, [nodeGroup, limit]);
   return rows.map(({ name }) => name);
 }
 

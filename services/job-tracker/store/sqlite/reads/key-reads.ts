@@ -1,7 +1,15 @@
 import type { Database, Statement } from 'better-sqlite3';
 import { idFromBytes } from '../../../../../shared/ids.ts';
-import { hasOwnLimits, type KeyData, keyLimitColumns, keyPhases, keyRowOf } from '../../common/key-limit-columns.ts';
-import type { KeyHold, KeyRow } from '../../key-store.ts';
+import {
+  hasOwnLimits,
+  hasPause,
+  type KeyData,
+  keyLimitColumns,
+  keyPhases,
+  keyRowOf,
+  largestKeysText,
+} from '../../common/key-limit-columns.ts';
+import type { KeyHold, KeyRow, KeyTrait } from '../../key-store.ts';
 import { holdsWithTasks } from '../commit/key-sql.ts';
 
 type Page = [{ nodeGroup: string; after: string; limit: number }];
@@ -21,7 +29,8 @@ const keyAfter = (name: string): string =>
 
 /** Status reads of keys. */
 export class KeyReads {
-  readonly #names: Record<'runs' | 'limits', Statement<Page, string>>;
+  readonly #names: Record<KeyTrait, Statement<Page, string>>;
+  readonly #largest: Statement<[{ nodeGroup: string; limit: number }], string>;
   readonly #rows: Statement<[{ nodeGroup: string; keys: string; max: number }], KeyData<Buffer>>;
   readonly #holds: Statement<[], Omit<KeyHold, 'id'> & { id: Buffer }>;
 
@@ -36,7 +45,16 @@ export class KeyReads {
       limits: names(
         `SELECT name FROM limit_key INDEXED BY limit_key_own WHERE group_id = ${groupId} AND name > @after AND ${hasOwnLimits} ORDER BY name LIMIT @limit`,
       ),
+      pause: names(
+        `SELECT name FROM limit_key WHERE group_id = ${groupId} AND name > @after AND ${hasPause} ORDER BY name LIMIT @limit`,
+      ),
     };
+    const counters = `SELECT limit_key, sum(key_phase IN (${keyPhases.held}, ${keyPhases.ready})) AS due,
+      sum(key_phase = ${keyPhases.running}) AS running
+      FROM task INDEXED BY task_key WHERE group_id = ${groupId} AND limit_key IS NOT NULL GROUP BY limit_key`;
+    this.#largest = db
+      .prepare<[{ nodeGroup: string; limit: number }], string>(largestKeysText(counters, '@limit'))
+      .pluck();
     this.#rows = db.prepare(
       `SELECT v.value AS key, ${keyLimitColumns}, k.wake_at AS wakeAt, k.rests_until AS restsUntil, ${counts.join(', ')},
          (SELECT id FROM instance WHERE seq = coalesce(${holders.join(', ')})) AS holder,
@@ -50,8 +68,12 @@ export class KeyReads {
     );
   }
 
-  listKeys(nodeGroup: string, having: 'runs' | 'limits', after: string, limit: number): string[] {
+  listKeys(nodeGroup: string, having: KeyTrait, after: string, limit: number): string[] {
     return this.#names[having].all({ nodeGroup, after, limit });
+  }
+
+  listLargestKeys(nodeGroup: string, limit: number): string[] {
+    return this.#largest.all({ nodeGroup, limit });
   }
 
   findKeys(nodeGroup: string, keys: readonly string[], maxCounted: number): KeyRow[] {
