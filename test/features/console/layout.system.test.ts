@@ -182,7 +182,7 @@ it('pauses a group for a chosen time', async () => {
   await suite.client.submit({ task_id: 'later', node_group: 'resting', delay: '1d' });
   await open('groups');
   await button(page.getByRole('row').filter({ hasText: 'resting' }), 'Pause').click();
-  await page.getByLabel('Duration').selectOption({ label: '4 h' });
+  await page.getByLabel('Duration').fill('4h');
   const before = systemClock.now();
   await confirm(page, 'Pause resting?', 'Pause');
   await shows('Paused until');

@@ -60,10 +60,17 @@ it('a long log opens at its end, keeps few lines while it grows, and is saved as
   expect(rowsIn(readFileSync(await (await saved).path(), 'utf8'))).toEqual(upTo(11_500, 11_500));
 
   await page.locator('.log [data-search]').fill('000 is');
-  await eventually(async () => (await shownRows()).includes(5_000));
-  await page.getByText('Load earlier lines').dblclick();
-  await eventually(async () => (await shownRows()).includes(1_000));
+  await page.getByText('11 matches in the whole log').waitFor();
   expect(await shownRows()).toEqual(upTo(11, 11).map((thousands) => thousands * 1_000));
+  worker.log(id, 1, 11_501, 4_000);
+  await page.getByText('15 matches in the whole log').waitFor();
+  expect(await shownRows()).toEqual(upTo(15, 15).map((thousands) => thousands * 1_000));
+
+  await page.locator('.log [data-search]').fill('');
+  await page.getByText('Load earlier lines').dblclick();
+  await eventually(async () => (await shownRows()).includes(9_000));
+  const rows = await shownRows();
+  expect(rows).toEqual(upTo(15_500, rows.length));
 });
 
 it('a page that follows a log releases the event streams that it has closed', async () => {

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { addressOf, navigate, mainPages, runAddress, scheduleAddress } from '../state/address.ts';
 import { call } from '../state/call.ts';
-import type { Job } from '../state/calls.ts';
+import type { Job, Run } from '../state/calls.ts';
 import { t } from '../texts/texts.ts';
 import { Dialog } from './dialog.tsx';
 import { Icon, type IconName } from './icon.tsx';
@@ -14,6 +14,8 @@ import { shownTaskId } from '../../../../shared/job/names/shown-task-id.ts';
 interface SearchEntry {
   icon: IconName;
   text: string;
+  /** The id or name, if `text` has more. */
+  id?: string;
   /** Kind of the entry, such as "schedule". */
   kind: string;
   href: string;
@@ -23,6 +25,8 @@ interface SearchEntry {
 
 const isOpen = signal(false);
 const maxResults = 10;
+/** Pause in typing after which the text is looked up as a task id. */
+const typingMs = 100;
 const idPattern = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/i;
 
 /** Opens the global search. */
@@ -59,6 +63,7 @@ async function loadSchedules(): Promise<SearchEntry[]> {
       entries.push({
         icon: 'calendar',
         text: labelOf(job),
+        id: shownTaskId(job),
         kind: `${kind} · ${group}`,
         href: scheduleAddress(group, task),
         rank: 0,
@@ -96,7 +101,6 @@ async function loadNodes(): Promise<SearchEntry[]> {
 /** Loads entries for the types of the newest runs, and for the newest run of each task. */
 async function loadRuns(): Promise<SearchEntry[]> {
   const { instances = [] } = await call('AdminService/ListInstances', { page_size: 200 });
-  const newest = new Map(instances.toReversed().map((run) => [`${run.job?.node_group} ${run.job?.task_id}`, run]));
   const types = new Set(instances.map(({ job }) => job?.type ?? ''));
   return [
     ...[...types]
@@ -108,25 +112,68 @@ async function loadRuns(): Promise<SearchEntry[]> {
         href: addressOf('runs', { type }),
         rank: 1,
       })),
-    ...[...newest.values()].map((run): SearchEntry => ({
-      icon: stateIcons[stateOf(run)],
-      text: labelOf(run.job),
-      kind: `${t.run} · ${t.states[stateOf(run)]}`,
-      href: runAddress(run.instance_id ?? ''),
-      rank: 1,
-    })),
+    ...runEntries(instances),
   ];
 }
 
-/** Returns the entries that contain every word. Those that begin with the first word come first. */
+/** Returns an entry for the newest run of each task. */
+function runEntries(runs: readonly Run[]): SearchEntry[] {
+  const newest = new Map(runs.toReversed().map((run) => [`${run.job?.node_group} ${run.job?.task_id}`, run]));
+  return [...newest.values()].map((run) => ({
+    icon: stateIcons[stateOf(run)],
+    text: labelOf(run.job),
+    id: shownTaskId(run.job),
+    kind: `${t.run} · ${t.states[stateOf(run)]} · ${run.job?.node_group}`,
+    href: runAddress(run.instance_id ?? ''),
+    rank: 1,
+  }));
+}
+
+/** Loads the runs of the task with exactly this id, however old they are. */
+async function loadTask(id: string): Promise<SearchEntry[]> {
+  if (id === '') return [];
+  const { instances = [] } = await call('AdminService/ListInstances', { task_id: id, page_size: 20 });
+  return runEntries(instances).map((entry) => ({ ...entry, id }));
+}
+
+/** Returns the entries that do not depend on the typed text, as they arrive. */
+function useKnownEntries(): readonly SearchEntry[] {
+  const [entries, setEntries] = useState<readonly SearchEntry[]>(pageEntries);
+  useEffect(() => {
+    for (const load of [loadSchedules, loadGroups, loadNodes, loadRuns])
+      void load().then(
+        (found) => setEntries((known) => [...known, ...found]),
+        () => undefined,
+      );
+  }, []);
+  return entries;
+}
+
+/** Returns the entries of the task that was last looked up, with its id. */
+function useTaskEntries(id: string): { id: string; entries: readonly SearchEntry[] } {
+  const [found, setFound] = useState({ id: '', entries: [] as SearchEntry[] });
+  useEffect(() => {
+    let isCurrent = true;
+    const show = (entries: SearchEntry[]): unknown => isCurrent && setFound({ id, entries });
+    const timer = setTimeout(() => void loadTask(id).then(show, () => show([])), typingMs);
+    return () => {
+      isCurrent = false;
+      clearTimeout(timer);
+    };
+  }, [id]);
+  return found;
+}
+
+/** Returns the entries that contain every word. Those with exactly this id come first, then those that begin with the first word. */
 function matching(entries: readonly SearchEntry[], text: string): SearchEntry[] {
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
   const [first = ''] = words;
-  const found = entries.filter((entry) => {
+  const found = [...new Map(entries.map((entry) => [entry.href, entry])).values()].filter((entry) => {
     const all = `${entry.text} ${entry.kind}`.toLowerCase();
-    return words.every((word) => all.includes(word));
+    return entry.id === text || words.every((word) => all.includes(word));
   });
   const rank = (entry: SearchEntry): number => {
+    if ((entry.id ?? entry.text) === text) return entry.rank - 10;
     const at = entry.text.toLowerCase().indexOf(first);
     return 2 * entry.rank + (at === 0 ? 0 : at > 0 ? 1 : 10);
   };
@@ -146,25 +193,28 @@ function searchActions(text: string): SearchEntry[] {
 
 function Search({ close }: { close: () => void }): JSX.Element {
   const [text, setText] = useState('');
-  const [entries, setEntries] = useState<readonly SearchEntry[]>(pageEntries);
+  const entries = useKnownEntries();
   const [chosen, choose] = useState(0);
-  useEffect(() => {
-    for (const load of [loadSchedules, loadGroups, loadNodes, loadRuns])
-      void load().then(
-        (found) => setEntries((known) => [...known, ...found]),
-        () => undefined,
-      );
-  }, []);
-  const shown = useMemo(() => [...matching(entries, text.trim()), ...searchActions(text.trim())], [entries, text]);
+  const wanted = text.trim();
+  const ofTask = useTaskEntries(wanted);
+  const shown = useMemo(
+    () => [...matching([...entries, ...ofTask.entries], wanted), ...searchActions(wanted)],
+    [entries, ofTask, wanted],
+  );
   const follow = (entry: SearchEntry | undefined): void => {
     if (entry === undefined) return;
     close();
     navigate(entry.href);
   };
+  // Enter waits for the task with the typed id, so that it never opens one with a similar id in its place.
+  const [isEntered, setEntered] = useState(false);
+  useEffect(() => {
+    if (isEntered && (ofTask.id === wanted || chosen > 0)) follow(shown[chosen]);
+  }, [isEntered, ofTask]);
   const onKey = (event: KeyboardEvent): void => {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     if (step !== undefined) choose((chosen + step + shown.length) % Math.max(shown.length, 1));
-    else if (event.key === 'Enter') follow(shown[chosen]);
+    else if (event.key === 'Enter') setEntered(true);
     else return;
     event.preventDefault();
   };
@@ -184,6 +234,7 @@ function Search({ close }: { close: () => void }): JSX.Element {
         onInput={(event) => {
           setText(event.currentTarget.value);
           choose(0);
+          setEntered(false);
         }}
         onKeyDown={onKey}
       />

@@ -6,14 +6,15 @@ import { type LogLine, num } from '../state/calls.ts';
 import { t } from '../texts/texts.ts';
 import { errorText } from './dialog.tsx';
 import { useFollowEnd } from '../state/follow-end.ts';
-import { earlierLines, type LogSelector, useLogPages, wholeLog } from '../state/log-pages.ts';
+import { useEarlierMatches } from '../state/log-matches.ts';
+import { linesAround, type LogFilter, type LogSelector, useLogPages, wholeLog } from '../state/log-pages.ts';
+import { logFilter, logLevels as levels } from '../../../../shared/job/log-filter.ts';
 
-/** Pages kept while a log grows: when it is followed, when it is also filtered, and when the user has scrolled up. */
-const keptPages = { followed: 2, filtered: 5, read: 100 };
+/** Pages kept while a log grows: when it is followed, and when the user has scrolled up. */
+const keptPages = { followed: 2, read: 100 };
 /** Lines that the browser lays out together. */
 const blockSize = 200;
 
-const levels = ['DEBUG', 'INFO', 'WARN', 'ERROR'] as const;
 type Level = (typeof levels)[number];
 
 function levelOf({ level }: LogLine): Level {
@@ -21,64 +22,104 @@ function levelOf({ level }: LogLine): Level {
   return levels.includes(name) ? name : 'INFO';
 }
 
+/** Returns the filter of the address, if it has one. */
+function filterIn(query: URLSearchParams): LogFilter | undefined {
+  const [text, level] = [query.get('find') ?? '', levels.slice(1).find((each) => each === query.get('level'))];
+  return text || level ? { text, ...(level && { min_level: `LOG_LEVEL_${level}` }) } : undefined;
+}
+
 /** Live log of a run. */
 export function Log({ id, attempts, isLive }: { id: string; attempts: number; isLive: boolean }): JSX.Element {
   const { query } = route.value;
-  const attempt = Number(query.get('attempt') ?? 0);
-  const level = levels.indexOf((query.get('level') ?? 'DEBUG') as Level);
-  const find = (query.get('find') ?? '').toLowerCase();
+  const log = { instance_id: id, attempt: Number(query.get('attempt') ?? 0) };
+  const [filter, around] = [filterIn(query), query.get('line')];
   const { isFollowing, content } = useFollowEnd();
-  const isFiltered = level > 0 || find !== '';
-  const log = { instance_id: id, attempt };
-  const kept = keptPages[!isFollowing ? 'read' : isFiltered ? 'filtered' : 'followed'];
-  const { pages, isLoaded, failure, earlier } = useLogPages(log, kept);
-  const fits = (line: LogLine): boolean =>
-    // No filter hides the gap, since matches may be missing there.
-    num(line.dropped) > 0 ||
-    (levels.indexOf(levelOf(line)) >= level && (find === '' || (line.text ?? '').toLowerCase().includes(find)));
-  const asShown = gapCounter();
-  const blocks = pages.flatMap(({ token, lines }) => blocksOf(token, lines.flatMap(asShown).filter(fits)));
-  const [loaded, shown] = [countOf(pages), countOf(blocks)];
+  const { pages, isLoaded, failure, start, earlier } = useLogPages(log, keptPages[isFollowing ? 'followed' : 'read']);
+  const matches = useEarlierMatches(log, filter, start);
+  const [asShown, fits] = [gapCounter(), logFilter(filter ?? {})];
+  const blocks = [
+    ...blocksOf('matches', matches.lines),
+    ...pages.flatMap(({ token, lines }) => blocksOf(token, lines.flatMap(asShown).filter(fits))),
+  ];
+  const [loaded, shown] = [countOf(pages), formatCount(countOf(blocks))];
   const box = useRef<HTMLDivElement>(null);
-  useEffect(() => {
-    if (isFiltered && loaded < earlierLines) earlier?.();
-  }, [isFiltered, earlier === undefined]);
   const showEarlier = (): void => {
     // The browser keeps the scroll position when lines are inserted above, unless the box is at its very top.
     box.current?.scrollTo(0, 1);
     earlier?.();
   };
+  const hasAttempt = attempts > 1 && log.attempt === 0;
+  const boxProps = { class: `lines ${query.get('wrap') === '0' ? '' : 'wrap'}`, tabIndex: 0, 'aria-label': t.log };
+  const ofMatches = matches.isSearching ? t.searchingLog : (matches.isCut ? t.lastMatches : t.matches)(shown);
   return (
     <section class="log">
       <div class="section-head">
         <h2>{t.log}</h2>
-        <LogToolbar attempts={attempts} save={() => download(log, fits)} isEmpty={loaded === 0} />
+        <LogToolbar attempts={attempts} save={() => download(log, filter ?? {})} isEmpty={loaded === 0} />
       </div>
-      {failure !== '' && <p class="failure">{failure}</p>}
-      {earlier && (
-        <button type="button" class="quiet" onClick={showEarlier}>
-          {t.moreLines}
-        </button>
-      )}
-      {loaded === 0 ? (
+      {(failure || matches.failure) && <p class="failure">{failure || matches.failure}</p>}
+      {around !== null ? (
+        <>
+          <button type="button" class="quiet" onClick={() => setQuery({ line: undefined })}>
+            {filter ? t.backToMatches : t.backToLogEnd}
+          </button>
+          <div {...boxProps} role="log">
+            <LinesAround log={log} cursor={around} hasAttempt={hasAttempt} />
+          </div>
+        </>
+      ) : loaded === 0 ? (
         <p class="hint">{!isLoaded ? t.loading : isLive ? t.noLineYet : t.noLines}</p>
       ) : (
-        <div
-          ref={box}
-          class={`lines ${query.get('wrap') === '0' ? '' : 'wrap'}`}
-          tabIndex={0}
-          role="log"
-          aria-label={t.log}
-        >
-          <div ref={content}>
-            {blocks.map(({ key, lines }) => (
-              <Block key={key} lines={lines} hasAttempt={attempts > 1 && attempt === 0} />
-            ))}
+        <>
+          {earlier && !filter && (
+            <button type="button" class="quiet" onClick={showEarlier}>
+              {t.moreLines}
+            </button>
+          )}
+          <div ref={box} {...boxProps} role="log">
+            <div ref={content}>
+              {blocks.map(({ key, lines }) => (
+                <Block key={key} lines={lines} hasAttempt={hasAttempt} isMatch={filter !== undefined} />
+              ))}
+            </div>
           </div>
-        </div>
+          <p class="hint" role="status">
+            {filter ? ofMatches : (earlier ? t.lastLines : t.lines)(shown)}
+          </p>
+        </>
       )}
-      {loaded > 0 && <p class="hint">{t.lines(formatCount(shown), formatCount(loaded))}</p>}
     </section>
+  );
+}
+
+/** The lines around a match, which is marked and in the middle of the box. */
+function LinesAround({
+  log,
+  cursor,
+  hasAttempt,
+}: {
+  log: LogSelector;
+  cursor: string;
+  hasAttempt: boolean;
+}): JSX.Element {
+  const [found, setFound] = useState<{ lines?: readonly LogLine[]; failure?: string }>({});
+  useEffect(() => {
+    linesAround(log, cursor).then(
+      (lines) => setFound({ lines }),
+      (error: unknown) => setFound({ failure: errorText(error) }),
+    );
+  }, [log.instance_id, log.attempt, cursor]);
+  const chosen = useRef<HTMLDivElement>(null);
+  useEffect(() => chosen.current?.scrollIntoView({ block: 'center' }), [found]);
+  if (found.lines === undefined) return <p class={found.failure ? 'failure' : 'hint'}>{found.failure ?? t.loading}</p>;
+  return (
+    <>
+      {found.lines.map((line) => (
+        <div key={line.cursor} {...(line.cursor === cursor && { ref: chosen, class: 'chosen-line' })}>
+          <Line line={line} hasAttempt={hasAttempt} />
+        </div>
+      ))}
+    </>
   );
 }
 
@@ -94,7 +135,7 @@ function gapCounter(): (line: LogLine) => LogLine[] {
 }
 
 function countOf(parts: readonly { lines: readonly LogLine[] }[]): number {
-  return parts.reduce((sum, { lines }) => sum + lines.length, 0);
+  return parts.reduce((sum, { lines }) => sum + lines.filter(({ dropped }) => !dropped).length, 0);
 }
 
 function blocksOf(token: string, lines: readonly LogLine[]): { key: string; lines: LogLine[] }[] {
@@ -105,28 +146,38 @@ function blocksOf(token: string, lines: readonly LogLine[]): { key: string; line
 }
 
 /** Block of lines, rendered again only when one of them changes. */
-function Block({ lines, hasAttempt }: { lines: readonly LogLine[]; hasAttempt: boolean }): JSX.Element {
+function Block({
+  lines,
+  hasAttempt,
+  isMatch,
+}: {
+  lines: readonly LogLine[];
+  hasAttempt: boolean;
+  isMatch: boolean;
+}): JSX.Element {
   return useMemo(
     () => (
       <div class="lines-block">
         {lines.map((line, at) => (
-          <Line key={at} line={line} hasAttempt={hasAttempt} />
+          <Line key={at} line={line} hasAttempt={hasAttempt} isMatch={isMatch} />
         ))}
       </div>
     ),
-    [hasAttempt, lines.length, ...lines],
+    [hasAttempt, isMatch, lines.length, ...lines],
   );
 }
 
-/** One line of a log. `source` names its step among those of several. */
+/** One line of a log. `source` names its step among those of several. A match of a filter links to the lines around it. */
 export function Line({
   line,
   hasAttempt,
   source,
+  isMatch = false,
 }: {
   line: LogLine;
   hasAttempt: boolean;
   source?: JSX.Element;
+  isMatch?: boolean;
 }): JSX.Element {
   const level = levelOf(line);
   if (num(line.dropped) > 0)
@@ -154,15 +205,20 @@ export function Line({
         )}
         {line.truncated && <em> {t.cutLine}</em>}
       </span>
+      {isMatch && (
+        <button type="button" class="quiet small" onClick={() => setQuery({ line: line.cursor })}>
+          {t.inContext}
+        </button>
+      )}
     </div>
   );
 }
 
 /** Saves all lines that match the filter, also those that the page has not loaded. */
-async function download(log: LogSelector, fits: (line: LogLine) => boolean): Promise<void> {
+async function download(log: LogSelector, filter: LogFilter): Promise<void> {
   const texts: string[] = [];
-  for await (const lines of wholeLog(log))
-    for (const line of lines.filter(fits))
+  for await (const { lines } of wholeLog(log, filter))
+    for (const line of lines)
       texts.push(`${new Date(num(line.at)).toISOString()} ${line.attempt} ${levelOf(line)} ${line.text ?? ''}\n`);
   const url = URL.createObjectURL(new Blob([texts.join('')], { type: 'text/plain' }));
   Object.assign(document.createElement('a'), { href: url, download: `${log.instance_id}.log` }).click();
@@ -209,7 +265,7 @@ function LogToolbar({
         <span>{t.level}</span>
         <select
           value={query.get('level') ?? 'DEBUG'}
-          onChange={(event) => setQuery({ level: event.currentTarget.value })}
+          onChange={(event) => setQuery({ level: event.currentTarget.value, line: undefined })}
         >
           {levels.map((level) => (
             <option key={level} value={level}>
@@ -223,7 +279,9 @@ function LogToolbar({
         <input
           value={query.get('find') ?? ''}
           data-search
-          onInput={(event) => setQuery({ find: event.currentTarget.value })}
+          onInput={(event) =>
+            setQuery({ find: event.currentTarget.value, ...(event.currentTarget.value && { line: undefined }) })
+          }
         />
       </label>
       <label class="check">

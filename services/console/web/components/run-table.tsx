@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { isOpenFailure } from '../failures/failure-state.tsx';
-import { escapeInvisible, formatCount, formatTime, formatType, shortened } from '../format.ts';
+import { escapeInvisible, formatCount, formatType, shortened } from '../format.ts';
 import { addressOf, runAddress } from '../state/address.ts';
 import { num, type Queue, type Run } from '../state/calls.ts';
 import { now } from '../state/time.ts';
@@ -9,10 +9,9 @@ import { Title } from './names.tsx';
 import { failedStepsText, liveStates, stateOf, StateMark } from './state.tsx';
 import { type Column, Table } from './table.tsx';
 import { RelativeTime, Elapsed, Time } from './text.tsx';
+import { MainCause } from './wait-causes.tsx';
+import { stuckMs } from '../../../../shared/job/limit-fields.ts';
 import { shownTaskId } from '../../../../shared/job/names/shown-task-id.ts';
-
-/** Time after which a ready run says why it still waits. */
-const explainAfterMs = 10_000;
 
 /** Whether a group is paused, explicitly or by a limit of 0. */
 export function isHeld({ limits }: Queue): boolean {
@@ -25,25 +24,13 @@ export function waitOf(queue: Queue): number {
   return since === 0 ? 0 : Math.max(0, now.value - since);
 }
 
-/** Returns why a run waits, as far as the state of its group tells. */
-export function whyGroupWaits(queue: Queue | undefined): string | undefined {
-  if (queue === undefined) return undefined;
-  if (queue.paused_until) return t.pausedUntil(formatTime(num(queue.paused_until)));
-  if (isHeld(queue)) return t.why.held;
-  if (num(queue.workers) === 0) return t.why.noWorker;
-  const maxRunning = queue.limits?.max_running;
-  if (maxRunning !== undefined && num(queue.executing) >= num(maxRunning))
-    return t.why.limit(formatCount(num(maxRunning)));
-  return num(queue.free_slots) === 0 ? t.why.noSlot : undefined;
-}
-
 /** Selection of runs for an action, by id. */
 export interface RunSelection {
   picked: ReadonlySet<string>;
   toggle: (id: string) => void;
 }
 
-function Details({ run, queue }: { run: Run; queue: Queue | undefined }): JSX.Element {
+function Details({ run }: { run: Run }): JSX.Element {
   const state = stateOf(run);
   if (state === 'EXECUTING') {
     const progress = num(run.progress);
@@ -54,8 +41,9 @@ function Details({ run, queue }: { run: Run; queue: Queue | undefined }): JSX.El
       </>
     );
   }
-  const why =
-    state === 'READY' && now.value - num(run.due_at) > explainAfterMs ? whyGroupWaits(queue) : failedStepsText(run);
+  const isQueued = state === 'READY' || state === 'WAITING';
+  if (isQueued && now.value - num(run.due_at) > stuckMs) return <MainCause id={run.instance_id ?? ''} />;
+  const why = failedStepsText(run);
   if (why) return <span class="warn">{why}</span>;
   // A stack trace says nothing in one line.
   const lines = t
@@ -94,14 +82,17 @@ export function PeriodTag({ run: { period, job } }: { run: Run }): JSX.Element |
   ) : null;
 }
 
+function KeyLink({ run: { job } }: { run: Run }): JSX.Element | null {
+  return job?.limit_key ? (
+    <a class="soft" href={addressOf('runs', { group: job.node_group, key: job.limit_key })}>
+      {job.limit_key}
+    </a>
+  ) : null;
+}
+
 const nameOfTask = ({ job }: Run): string => shownTaskId(job);
 
-const columns = (
-  queues: ReadonlyMap<string, Queue>,
-  picks: RunSelection | undefined,
-  nameOf: (run: Run) => string,
-  title: string,
-): Column<Run>[] => [
+const columns = (picks: RunSelection | undefined, nameOf: (run: Run) => string, title: string): Column<Run>[] => [
   ...(picks === undefined
     ? []
     : [
@@ -146,13 +137,14 @@ const columns = (
       </a>
     ),
   },
+  { name: 'limit-key', title: t.limitKey, cell: (run) => <KeyLink run={run} /> },
   { name: 'when', title: t.when, cell: (run) => <RunTime run={run} /> },
   { name: 'took', title: t.took, cell: (run) => <RunDuration run={run} /> },
   { name: 'tries', title: t.tries, cell: ({ attempt }) => (num(attempt) > 1 ? formatCount(num(attempt)) : '') },
   {
     name: 'message',
     title: t.message,
-    cell: (run) => <Details run={run} queue={queues.get(run.job?.node_group ?? '')} />,
+    cell: (run) => <Details run={run} />,
   },
 ];
 
@@ -160,21 +152,20 @@ const columns = (
 export function RunTable(props: {
   runs: readonly Run[];
   label?: string;
-  queues?: readonly Queue[] | undefined;
   picks?: RunSelection;
   /** Names a run in a table of one task's runs. Type and group are then left out. */
   nameOf?: (run: Run) => string;
   /** Heading of the name column. */
   title?: string;
 }): JSX.Element {
-  const queues = new Map(props.queues?.map((queue) => [queue.node_group ?? '', queue]));
   const isShort = props.nameOf !== undefined;
+  const hasKeys = !isShort && props.runs.some(({ job }) => job?.limit_key);
   return (
     <Table
       label={props.label ?? t.pages.runs}
-      class={`runs ${props.picks === undefined ? '' : 'with-picks'} ${isShort ? 'short' : ''}`}
-      columns={columns(queues, props.picks, props.nameOf ?? nameOfTask, props.title ?? t.task).filter(
-        ({ name }) => !isShort || !['type', 'group'].includes(name),
+      class={`runs ${props.picks === undefined ? '' : 'with-picks'} ${isShort ? 'short' : ''} ${hasKeys ? 'with-keys' : ''}`}
+      columns={columns(props.picks, props.nameOf ?? nameOfTask, props.title ?? t.task).filter(({ name }) =>
+        name === 'limit-key' ? hasKeys : !isShort || !['type', 'group'].includes(name),
       )}
       rows={props.runs}
       keyOf={({ instance_id: id = '' }) => id}

@@ -1,10 +1,18 @@
 import type { JSX } from 'preact';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { formatTime } from '../format.ts';
 import { addressOf } from '../state/address.ts';
-import { type Job, num } from '../state/calls.ts';
+import { call } from '../state/call.ts';
+import { type Job, num, type Queue } from '../state/calls.ts';
 import { useWatch } from '../state/live.ts';
+import { now } from '../state/time.ts';
 import { t } from '../texts/texts.ts';
 import { Icon } from './icon.tsx';
 import { Original, RelativeTime, Time } from './text.tsx';
+
+type WaitCause = NonNullable<Queue['cause']>;
+
+const askAgainMs = 10_000;
 
 /** Page on which each wait reason can be fixed. */
 const pagesByReason: Readonly<Record<string, string>> = {
@@ -38,6 +46,9 @@ const transientReasons = [
   'SLEEPS',
 ];
 
+const isTransient = ({ reason }: WaitCause): boolean =>
+  transientReasons.some((name) => reason === `WAIT_REASON_${name}`);
+
 /** Wait reasons whose message only repeats their end. */
 const timedReasons = ['NOT_DUE', 'RETRY_BACKOFF', 'SLEEPS'];
 
@@ -45,6 +56,42 @@ const timedReasons = ['NOT_DUE', 'RETRY_BACKOFF', 'SLEEPS'];
 export function reasonText(reason: string): string {
   const name = reason.replace('WAIT_REASON_', '');
   return t.reasons[name as keyof typeof t.reasons] ?? name;
+}
+
+/** One cause in a few words, with its end. The server's explanation is its tooltip. */
+export function BriefCause({ cause }: { cause: WaitCause }): JSX.Element {
+  const { reason = 'WAIT_REASON_UNSPECIFIED', message, until } = cause;
+  const isPause = reason.endsWith('_PAUSED') && num(until) > 0;
+  return (
+    <span class={isTransient(cause) ? '' : 'warn'} title={t.explanations[reason] ?? message}>
+      {reasonText(reason)}
+      {isPause && ` · ${t.waitsUntil} ${formatTime(num(until))}`}
+    </span>
+  );
+}
+
+/** The main cause for which a run of a list waits. A page can watch only a few calls, so each row in sight asks by itself. */
+export function MainCause({ id }: { id: string }): JSX.Element {
+  const [causes, setCauses] = useState<readonly WaitCause[]>([]);
+  const [isInSight, setInSight] = useState(false);
+  const place = useRef<HTMLSpanElement>(null);
+  useEffect(() => {
+    const observer = new IntersectionObserver((entries) => setInSight(entries.some((each) => each.isIntersecting)));
+    if (place.current) observer.observe(place.current.closest('[data-row]') ?? place.current);
+    return () => observer.disconnect();
+  }, []);
+  const round = Math.floor(now.value / askAgainMs);
+  useEffect(() => {
+    if (!isInSight || document.hidden) return undefined;
+    const left = new AbortController();
+    call('AdminService/ExplainInstance', { instance_id: id }, left.signal).then(
+      (answer) => setCauses(answer.causes ?? []),
+      () => left.signal.aborted || setCauses([]),
+    );
+    return () => left.abort();
+  }, [id, isInSight, round]);
+  const cause = causes.find((each) => !isTransient(each)) ?? causes[0];
+  return <span ref={place}>{cause && <BriefCause cause={cause} />}</span>;
 }
 
 /** Lists why a run does not start, the main cause first. */

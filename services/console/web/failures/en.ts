@@ -13,7 +13,7 @@ export const enFailures = {
   openFailures: 'Open failures',
   openCount: (count: string): string => `${count} open`,
   noneOpen: 'No failure is open.',
-  onlyNewest: (count: string): string => `Home reads only the newest ${count} failed runs.`,
+  moreOpen: 'Older failures may be open too.',
   inBackoff: 'waiting for the next attempt',
   inBackoffLink: (count: number): string => `${counted(count, 'job has', 'jobs have')} failed and will be tried again`,
   laterSuccess: 'A later run of the schedule has succeeded',

@@ -10,15 +10,15 @@ import { type Cause, num } from '../state/calls.ts';
 import { t } from '../texts/texts.ts';
 import { nameOfWork } from './brief-problem.ts';
 import { openCount } from './failure-state.tsx';
-import { maxNewestFailures, useNewestFailures } from './open-work.ts';
+import { useNewestFailures } from './open-work.ts';
 
 /** The list of Home with the open failures of the last week, one row for each cause. */
 export function OpenFailures(): JSX.Element {
   return (
     <Loaded watched={useNewestFailures()}>
-      {({ causes = [], more, searched_after: cutAt }) => {
+      {({ causes = [], more, more_open: isCut = false }) => {
         const open = causes.filter((cause) => openCount(cause) > 0);
-        const [isCut, hasMore] = [num(cutAt) > 0, num(more) > 0 && open.length === causes.length];
+        const hasMore = num(more) > 0 && open.length === causes.length;
         return (
           causes.length > 0 && (
             <section>
@@ -36,7 +36,7 @@ export function OpenFailures(): JSX.Element {
                 </ul>
               )}
               {open.length === 0 && !isCut && <p class="hint">{t.failures.noneOpen}</p>}
-              {isCut && <p class="hint">{t.failures.onlyNewest(formatCount(maxNewestFailures))}</p>}
+              {isCut && <p class="hint">{t.failures.moreOpen}</p>}
             </section>
           )
         );

@@ -12,7 +12,7 @@ export const zhFailures: typeof enFailures = {
   openFailures: '待处理的失败',
   openCount: (count) => `${count} 个待处理`,
   noneOpen: '没有待处理的失败。',
-  onlyNewest: (count) => `首页只读取最近 ${count} 次失败的运行。`,
+  moreOpen: '更早的失败中可能还有未处理的。',
   inBackoff: '等待下一次尝试',
   inBackoffLink: (count) => `${number(count)} 个任务已失败，稍后将再次尝试`,
   laterSuccess: '该定时计划之后的运行已成功',

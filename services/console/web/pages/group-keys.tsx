@@ -1,17 +1,17 @@
 import type { JSX } from 'preact';
-import { maxCountedKeyRuns } from '../../../../shared/job/limit-fields.ts';
-import { formatCount } from '../format.ts';
+import { formatCount, formatTime } from '../format.ts';
 import { ActionButton, ask } from '../components/dialog.tsx';
 import { Loaded } from '../components/loaded.tsx';
 import { Field } from '../components/run-filters.tsx';
 import { type Column, Table } from '../components/table.tsx';
 import { addressOf, route, setQuery } from '../state/address.ts';
 import { call } from '../state/call.ts';
-import { type Key, num, type Queue, type Response } from '../state/calls.ts';
+import { type Key, num, type Queue, type Request, type Response } from '../state/calls.ts';
 import { useWatch, type Watched } from '../state/live.ts';
 import { keyTexts } from '../texts/key-texts.ts';
 import { t } from '../texts/texts.ts';
 import { askKeyLimits } from './limit-dialogs.tsx';
+import { askPause } from './pause-dialog.tsx';
 
 const maxShownKeys = 20;
 
@@ -49,7 +49,7 @@ export function HeldByKeys({ queue }: { queue: Queue }): JSX.Element | null {
   );
 }
 
-function KeyLimits({ limits = {}, own_limits: own = {} }: Key): JSX.Element {
+function KeyLimits({ limits = {}, own_limits: own = {}, paused_until: until }: Key): JSX.Element {
   const texts = keyTexts();
   const described = {
     max_running: limits.max_running && texts.maxRunning(formatCount(num(limits.max_running))),
@@ -62,23 +62,31 @@ function KeyLimits({ limits = {}, own_limits: own = {} }: Key): JSX.Element {
   return (
     <>
       {limits.paused && <strong class="warn">{texts.paused} </strong>}
+      {until && <strong class="warn">{t.pausedUntil(formatTime(num(until)))} </strong>}
       {parts.join(' · ')}
     </>
   );
 }
 
+function isPaused(key: Key): boolean {
+  return Boolean(key.limits?.paused || key.paused_until);
+}
+
 function KeyButtons({ group, of }: { group: string; of: Key }): JSX.Element {
   const texts = keyTexts();
-  const [key, wasPaused] = [of.limit_key ?? '', of.limits?.paused === true];
-  const button = wasPaused ? texts.resume : texts.pause;
-  const toggle = (): void =>
+  const [key, wasPaused] = [of.limit_key ?? '', isPaused(of)];
+  const set = (change: Request<'AdminService/SetKeyLimits'>): Promise<unknown> =>
+    call('AdminService/SetKeyLimits', { node_group: group, limit_key: key, ...change });
+  const pause = (): void =>
+    askPause({ title: texts.pauseTitle(key), help: texts.pauseHelp, done: texts.isPaused(key), set });
+  const resume = (): void =>
     ask({
-      title: wasPaused ? texts.resumeTitle(key) : texts.pauseTitle(key),
-      body: <p>{wasPaused ? texts.resumeHelp : texts.pauseHelp}</p>,
-      button,
+      title: texts.resumeTitle(key),
+      body: <p>{texts.resumeHelp}</p>,
+      button: texts.resume,
       run: async () => {
-        await call('AdminService/SetKeyLimits', { node_group: group, limit_key: key, limits: { paused: !wasPaused } });
-        return { text: wasPaused ? texts.isResumed(key) : texts.isPaused(key) };
+        await set({ limits: { paused: false } });
+        return { text: texts.isResumed(key) };
       },
     });
   const action = { method: 'AdminService/SetKeyLimits', group, class: 'small' } as const;
@@ -87,8 +95,8 @@ function KeyButtons({ group, of }: { group: string; of: Key }): JSX.Element {
       <ActionButton {...action} onClick={() => askKeyLimits(group, of)}>
         {t.limits}
       </ActionButton>
-      <ActionButton {...action} onClick={toggle}>
-        {button}
+      <ActionButton {...action} onClick={wasPaused ? resume : pause}>
+        {wasPaused ? texts.resume : texts.pause}
       </ActionButton>
     </div>
   );
@@ -99,10 +107,14 @@ function columnsOf(group: string): Column<Key>[] {
   const count = (title: string, field: 'running' | 'ready' | 'held'): Column<Key> => ({
     name: `number ${field}-jobs`,
     title,
-    cell: (key) => `${formatCount(num(key[field]))}${num(key[field]) >= maxCountedKeyRuns ? '+' : ''}`,
+    cell: (key) => formatCount(num(key[field])),
   });
   return [
-    { name: 'task', title: texts.key, cell: (key) => key.limit_key },
+    {
+      name: 'task',
+      title: texts.key,
+      cell: ({ limit_key: key }) => <a href={addressOf('runs', { group, key })}>{key}</a>,
+    },
     count(t.states.EXECUTING, 'running'),
     count(t.states.READY, 'ready'),
     count(texts.held, 'held'),
@@ -111,7 +123,7 @@ function columnsOf(group: string): Column<Key>[] {
   ];
 }
 
-/** The keys of one group that hold most jobs, or one key by its name. */
+/** The keys of one group that hold most jobs and the paused ones, or one key by its name. */
 export function GroupKeys({ group, groups, found }: ShownKeys): JSX.Element {
   const texts = keyTexts();
   return (
@@ -140,7 +152,7 @@ export function GroupKeys({ group, groups, found }: ShownKeys): JSX.Element {
                 label={texts.title(group)}
                 class="group-keys"
                 columns={columnsOf(group)}
-                rows={keys.slice(0, maxShownKeys)}
+                rows={keys.filter((key, at) => at < maxShownKeys || isPaused(key))}
                 keyOf={({ limit_key: key = '' }) => key}
               />
               {(more === true || keys.length > maxShownKeys) && <p class="hint">{texts.more}</p>}

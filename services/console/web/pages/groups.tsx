@@ -1,23 +1,22 @@
 import type { JSX } from 'preact';
+import { stuckMs } from '../../../../shared/job/limit-fields.ts';
 import { formatCount, formatDuration } from '../format.ts';
 import { ActionButton, ask } from '../components/dialog.tsx';
 import { FirstSteps } from '../components/first-steps.tsx';
-import { GroupCause } from '../components/group-cause.tsx';
 import { Loaded } from '../components/loaded.tsx';
 import { MissingTrackers } from '../components/missing.tsx';
 import { isHeld, waitOf } from '../components/run-table.tsx';
 import { type Column, Table } from '../components/table.tsx';
 import { RelativeTime, Time } from '../components/text.tsx';
+import { BriefCause } from '../components/wait-causes.tsx';
 import { addressOf, runAddress } from '../state/address.ts';
 import { call } from '../state/call.ts';
-import { num, type Queue } from '../state/calls.ts';
+import { num, type Queue, type Request } from '../state/calls.ts';
 import { useWatch } from '../state/live.ts';
 import { t } from '../texts/texts.ts';
 import { GroupKeys, HeldByKeys, useKeys } from './group-keys.tsx';
 import { askGroupLimits } from './limit-dialogs.tsx';
-
-/** Time after which ready work counts as stuck. */
-const stuckMs = 10_000;
+import { askPause } from './pause-dialog.tsx';
 
 /** A count of runs that links to their list. */
 function RunCount({
@@ -100,7 +99,7 @@ const columns: () => Column<Queue>[] = () => [
     title: t.cause,
     cell: (queue) => (
       <>
-        {(waitOf(queue) > stuckMs || isHeld(queue)) && <GroupCause queue={queue} />}
+        {queue.cause && <BriefCause cause={queue.cause} />}
         <HeldByKeys queue={queue} />
       </>
     ),
@@ -108,53 +107,23 @@ const columns: () => Column<Queue>[] = () => [
   { name: 'actions', title: '', cell: (queue) => <Buttons queue={queue} /> },
 ];
 
-/** The lengths of a pause that the dialog offers, in minutes. */
-const pauseMinutes = [15, 60, 240, 1_440];
-
-function PauseChoice({ choose }: { choose: (ms: number) => void }): JSX.Element {
-  return (
-    <>
-      <p class="question">{t.pauseGroupHelp}</p>
-      <label>
-        <span>{t.pauseLength}</span>
-        <select onChange={(event) => choose(Number(event.currentTarget.value))}>
-          <option value={0}>{t.untilResumed}</option>
-          {pauseMinutes.map((minutes) => (
-            <option key={minutes} value={minutes * 60_000}>
-              {formatDuration(minutes * 60_000)}
-            </option>
-          ))}
-        </select>
-      </label>
-    </>
-  );
-}
-
 function Buttons({ queue }: { queue: Queue }): JSX.Element {
   const name = queue.node_group ?? '';
   const wasHeld = isHeld(queue);
-  let pauseMs = 0;
-  const set = async (): Promise<{ text: string }> => {
-    const limits = { paused: !wasHeld, ...(queue.limits?.max_running === 0 ? { max_running: -1 } : {}) };
-    await call('AdminService/SetGroupLimits', {
-      node_group: name,
-      ...(pauseMs > 0 ? { pause_for: pauseMs } : { limits }),
-    });
-    return { text: wasHeld ? t.groupResumed(name) : t.groupPaused(name) };
-  };
-  const toggle = (): void => {
-    pauseMs = 0;
+  const set = (change: Request<'AdminService/SetGroupLimits'>): Promise<unknown> =>
+    call('AdminService/SetGroupLimits', { node_group: name, ...change });
+  const pause = (): void =>
+    askPause({ title: t.pauseGroupTitle(name), help: t.pauseGroupHelp, done: t.groupPaused(name), set });
+  const resume = (): void =>
     ask({
-      title: wasHeld ? t.resumeGroupTitle(name) : t.pauseGroupTitle(name),
-      body: wasHeld ? (
-        <p>{t.resumeGroupHelp(formatCount(num(queue.ready)))}</p>
-      ) : (
-        <PauseChoice choose={(ms) => (pauseMs = ms)} />
-      ),
-      button: wasHeld ? t.resume : t.pause,
-      run: set,
+      title: t.resumeGroupTitle(name),
+      body: <p>{t.resumeGroupHelp(formatCount(num(queue.ready)))}</p>,
+      button: t.resume,
+      run: async () => {
+        await set({ limits: { paused: false, ...(queue.limits?.max_running === 0 && { max_running: -1 }) } });
+        return { text: t.groupResumed(name) };
+      },
     });
-  };
   return (
     <div class="buttons">
       <ActionButton
@@ -165,7 +134,7 @@ function Buttons({ queue }: { queue: Queue }): JSX.Element {
       >
         {t.limits}
       </ActionButton>
-      <ActionButton method="AdminService/SetGroupLimits" group={name} class="small" onClick={toggle}>
+      <ActionButton method="AdminService/SetGroupLimits" group={name} class="small" onClick={wasHeld ? resume : pause}>
         {wasHeld ? t.resume : t.pause}
       </ActionButton>
     </div>
@@ -174,7 +143,7 @@ function Buttons({ queue }: { queue: Queue }): JSX.Element {
 
 /** Results that clients have not received yet. */
 function UndeliveredResults(): JSX.Element | null {
-  const entries = useWatch('AdminService/ListFeedback', { page_size: 50 }).data?.entries ?? [];
+  const { entries = [], next_page_token: next } = useWatch('AdminService/ListFeedback', { page_size: 50 }).data ?? {};
   if (entries.length === 0) return null;
   const resend = (group: string): void =>
     ask({
@@ -223,6 +192,7 @@ function UndeliveredResults(): JSX.Element | null {
           { name: 'message', title: t.message, cell: (entry) => entry.last_error ?? '' },
         ]}
       />
+      {next && <p class="hint">{t.onlyFirst(entries.length)}</p>}
     </section>
   );
 }
@@ -230,7 +200,6 @@ function UndeliveredResults(): JSX.Element | null {
 /** Page of the groups, with their queues, limits and wait causes. */
 export function Groups(): JSX.Element {
   const found = useWatch('AdminService/ListQueues', {});
-  // Watched before the causes of the groups, which may use up the watches of a page.
   const keys = useKeys(found.data?.queues ?? []);
   return (
     <>

@@ -25,6 +25,11 @@ function stateOfNode({ state }: Node): keyof typeof t.nodeStates {
   return (state ?? 'NODE_STATE_ONLINE').replace('NODE_STATE_', '') as keyof typeof t.nodeStates;
 }
 
+function stateText(node: Node): string {
+  const state = stateOfNode(node);
+  return state === 'CUT_OFF' && !node.health?.store_fault ? t.withoutRegistry : t.nodeStates[state];
+}
+
 /** Whether a node needs attention. */
 function isUnhealthy(node: Node): boolean {
   return ['LOST', 'BLOCKED', 'UNREACHABLE', 'CUT_OFF'].includes(stateOfNode(node));
@@ -43,7 +48,7 @@ function NodeState({ node }: { node: Node }): JSX.Element {
   return (
     <span class={`state state-${colour}`}>
       <Icon name={icon} />
-      {t.nodeStates[state]}
+      {stateText(node)}
     </span>
   );
 }
@@ -61,8 +66,11 @@ function Load({ node }: { node: Node }): JSX.Element | null {
 
 function NodeDetails({ node }: { node: Node }): JSX.Element {
   const offset = num(node.clock_offset);
+  const { store_fault: ofStore, registry_fault: ofRegistry, address_fault: ofAddress } = node.health ?? {};
+  const fault = ofStore ?? ofRegistry ?? ofAddress;
   return (
     <>
+      {fault && <span class="warn">{fault}</span>}
       {isGone(node) && (
         <span>
           {t.lastSeen} <Time at={num(node.last_seen)} />
@@ -148,7 +156,7 @@ function hasWords(node: Node, words: readonly string[]): boolean {
     version,
     node.release,
     node.master ? t.master : '',
-    t.nodeStates[stateOfNode(node)],
+    stateText(node),
     ...tags,
     ...resources.map(({ name }) => name),
   ]

@@ -2,7 +2,8 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { filterOf } from '../components/run-filters.tsx';
 import { route } from '../state/address.ts';
 import { call } from '../state/call.ts';
-import { num, type Run } from '../state/calls.ts';
+import { num, type Request, type Run } from '../state/calls.ts';
+import { useWatch } from '../state/live.ts';
 
 /** Minimum runs on a page. With fewer, the search continues. */
 const minRunsOnPage = 30;
@@ -71,6 +72,16 @@ export function useContinuedSearch(first: readonly Run[], next: string, searched
     isSearching: begun && !isStopped,
     stop: () => stop(true),
   };
+}
+
+/** Watches the newest runs whose task id is the searched text. The index of tasks finds them, however old they are. */
+export function useExactRuns({ text, ...filter }: Request<'AdminService/ListInstances'>): readonly Run[] {
+  const isWanted = text && !filter.task_id && !filter.parent && !filter.page_token;
+  const found = useWatch(
+    'AdminService/ListInstances',
+    isWanted ? { ...filter, task_id: text, page_size: 5 } : undefined,
+  );
+  return (isWanted && !found.isOld && found.data?.instances) || [];
 }
 
 /** Keeps runs that newer ones have pushed out of the first page, which searches only the newest runs. */

@@ -13,10 +13,10 @@ import { FirstSteps } from '../components/first-steps.tsx';
 import { Loaded } from '../components/loaded.tsx';
 import { Time } from '../components/text.tsx';
 import { addressOf, route } from '../state/address.ts';
-import type { Queue, Run } from '../state/calls.ts';
+import type { Run } from '../state/calls.ts';
 import { useWatch } from '../state/live.ts';
 import { t } from '../texts/texts.ts';
-import { type ContinuedSearch, useContinuedSearch, useHeldBackRuns } from './run-search.ts';
+import { type ContinuedSearch, useContinuedSearch, useExactRuns, useHeldBackRuns } from './run-search.ts';
 
 /** Page with the searchable list of runs. */
 export function Runs(): JSX.Element {
@@ -24,6 +24,7 @@ export function Runs(): JSX.Element {
   const key = query.toString();
   const filter = useMemo(() => filterOf(query), [key]);
   const found = useWatch('AdminService/ListInstances', { ...filter, page_size: 100 });
+  const exact = useExactRuns(filter);
   const queues = useWatch('AdminService/ListQueues', {}).data?.queues ?? [];
   return (
     <>
@@ -41,7 +42,7 @@ export function Runs(): JSX.Element {
             first={instances}
             next={found.isOld ? '' : next}
             searched={Number(searched ?? 0)}
-            queues={queues}
+            exact={exact}
           />
         )}
       </Loaded>
@@ -54,12 +55,14 @@ function Results(props: {
   first: readonly Run[];
   next: string;
   searched: number;
-  queues: readonly Queue[];
+  exact: readonly Run[];
 }): JSX.Element {
   const { query } = route.value;
   const [picked, setPicked] = useState<ReadonlySet<string>>(new Set());
   const further = useContinuedSearch(props.first, props.next, props.searched);
-  const { shown, held, release } = useHeldBackRuns(further.runs, picked.size > 0);
+  const { shown: others, held, release } = useHeldBackRuns(further.runs, picked.size > 0);
+  const exactIds = new Set(props.exact.map((run) => run.instance_id));
+  const shown = [...props.exact, ...others.filter((run) => !exactIds.has(run.instance_id))];
   const toggle = (id: string): void => {
     const next = new Set(picked);
     if (!next.delete(id)) next.add(id);
@@ -80,8 +83,10 @@ function Results(props: {
           {t.newRuns(formatCount(held))}
         </button>
       )}
-      <p class="hint order">{t.orderOfRuns}</p>
-      <RunTable runs={shown} queues={props.queues} picks={{ picked, toggle }} />
+      <p class="hint order">
+        {exactIds.size > 0 && t.search.exactFirst} {t.orderOfRuns}
+      </p>
+      <RunTable runs={shown} picks={{ picked, toggle }} />
       <SearchProgress {...further} />
       <nav class="pager" aria-label={t.otherPages}>
         {query.has('before') && (

@@ -194,7 +194,7 @@ export function Type({ group, type }: { group: string; type: string }): JSX.Elem
           <h2>{t.lastRuns}</h2>
           <a href={addressOf('runs', { group, type })}>{t.allRuns}</a>
         </div>
-        <Loaded watched={runs}>{({ instances = [] }) => <RunTable runs={instances} queues={[]} />}</Loaded>
+        <Loaded watched={runs}>{({ instances = [] }) => <RunTable runs={instances} />}</Loaded>
       </section>
     </>
   );

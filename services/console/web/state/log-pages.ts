@@ -1,13 +1,13 @@
 import { useEffect, useState } from 'preact/hooks';
 import { call } from './call.ts';
-import type { LogLine } from './calls.ts';
+import type { LogLine, Request } from './calls.ts';
 import { useWatch } from './live.ts';
 import { errorText } from '../components/dialog.tsx';
 
 /** Number of lines in the first load, and in the watched page. */
 const pageSize = 1_000;
 /** Number of earlier lines loaded per request. */
-export const earlierLines = 5_000;
+const earlierLines = 5_000;
 const maxPageSize = 10_000;
 const retryMs = 2_000;
 
@@ -32,14 +32,14 @@ interface LoadedLog {
 const startOf = ({ pages, token }: LoadedLog): string => pages[0]?.token ?? token ?? '';
 
 /**
- * Watches the end of a growing log, and loads earlier pages on request.
+ * Watches the end of a growing log, and loads earlier pages on request. `start` is the token of the first loaded page.
  *
  * @param keptPages number of complete pages kept as the log grows
  */
 export function useLogPages(
   log: LogSelector,
   keptPages: number,
-): { pages: readonly LogPage[]; isLoaded: boolean; failure: string; earlier: (() => void) | undefined } {
+): { pages: readonly LogPage[]; isLoaded: boolean; failure: string; start: string; earlier: (() => void) | undefined } {
   const [known, setKnown] = useState<LoadedLog>({ pages: [], token: undefined });
   const [failure, setFailure] = useState('');
   const fail = (error: unknown): void => setFailure(errorText(error));
@@ -83,6 +83,7 @@ export function useLogPages(
     pages: [...known.pages, last],
     isLoaded: tail.data !== undefined && !tail.isOld,
     failure: failure || (tail.data ? '' : (tail.failure?.message ?? '')),
+    start,
     earlier: start === '' ? undefined : () => void loadEarlier().catch(fail),
   };
 }
@@ -94,12 +95,24 @@ async function pageBefore(log: LogSelector, token: string, last = earlierLines):
   return { token: page.start_token ?? '', lines: page.lines ?? [] };
 }
 
-/** Reads a whole log, page by page. */
-export async function* wholeLog(log: LogSelector): AsyncGenerator<readonly LogLine[]> {
-  let token = '';
+/** A filter of ListLogs. */
+export type LogFilter = Pick<Request<'AdminService/ListLogs'>, 'text' | 'min_level'>;
+
+/** Reads the matching lines of a log after a token, page by page. Each page has the token of the next, or the empty one. */
+export async function* wholeLog(log: LogSelector, filter: LogFilter, after = ''): AsyncGenerator<LogPage> {
+  let token = after;
   do {
-    const page = await call('AdminService/ListLogs', { ...log, page_size: maxPageSize, page_token: token });
-    yield page.lines ?? [];
+    const page = await call('AdminService/ListLogs', { ...log, ...filter, page_size: maxPageSize, page_token: token });
     token = page.next_page_token ?? '';
+    yield { token, lines: page.lines ?? [] };
   } while (token !== '');
+}
+
+/** Loads the lines around one. */
+export async function linesAround(log: LogSelector, cursor: string): Promise<LogLine[]> {
+  const [before, after] = await Promise.all([
+    pageBefore(log, cursor, pageSize / 2),
+    call('AdminService/ListLogs', { ...log, page_size: pageSize / 2, page_token: cursor }),
+  ]);
+  return [...before.lines, ...(after.lines ?? [])];
 }

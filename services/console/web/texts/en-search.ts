@@ -9,6 +9,7 @@ export const enSearch = {
     inPayloads: 'Also in payloads',
     runsWith: 'runs that contain this',
     schedulesWith: 'schedules that contain this',
+    exactFirst: 'Runs with exactly this task id come first.',
     asPart: (text: string): string => `Find all that contain "${text}"`,
     itsSchedules: 'Schedules of this search',
     butNoPayloads: 'Schedules of this search, without their payloads',

@@ -69,6 +69,7 @@ export const en = {
     SLEEPS: 'Went to sleep',
   },
   scheduleStates: { ACTIVE: 'Active', SUSPENDED: 'Suspended', OVER: 'Over', DELETED: 'Deleted' },
+  withoutRegistry: 'Without registry',
   nodeStates: {
     ONLINE: 'Online',
     LOST: 'Connection lost',
@@ -77,7 +78,7 @@ export const en = {
     DRAINED: 'Drained',
     GONE: 'Gone',
     UNREACHABLE: 'No answer',
-    CUT_OFF: 'Without store or registry',
+    CUT_OFF: 'Without store',
   },
   kinds: { JOB_TRACKER: 'JobTrackers', TASK_TRACKER: 'Workers', JOB_CLIENT: 'Receivers of results' },
   choices: {
@@ -147,12 +148,6 @@ export const en = {
   },
 
   // Wait reasons.
-  why: {
-    held: 'The group is paused',
-    noWorker: 'No worker is connected',
-    noSlot: 'All workers are busy',
-    limit: (max: string): string => `The group has reached its limit of ${max}`,
-  },
   reasons: {
     NO_WORKER: 'No worker is connected',
     NO_RUNNER: 'No worker knows this type',
@@ -295,8 +290,14 @@ export const en = {
   droppedLines: (count: string): string =>
     `${count} lines were dropped up to here. The log keeps its first and its newest lines.`,
   cutLine: '(cut)',
-  lines: (shown: string, all: string): string =>
-    `${shown === all ? '' : `${shown} of `}${all} ${all === '1' ? 'line' : 'lines'}`,
+  lines: (count: string): string => `${count} ${count === '1' ? 'line' : 'lines'}`,
+  lastLines: (count: string): string => `The last ${count} lines`,
+  matches: (count: string): string => `${count} ${count === '1' ? 'match' : 'matches'} in the whole log`,
+  lastMatches: (count: string): string => `The last ${count} matches. Download has all of them.`,
+  searchingLog: 'Searching the whole log…',
+  inContext: 'In context',
+  backToMatches: 'Back to the matches',
+  backToLogEnd: 'To the end of the log',
   moreLines: 'Load earlier lines',
 
   // A job.
@@ -365,7 +366,9 @@ export const en = {
   pauseGroupTitle: (group: string): string => `Pause ${group}?`,
   pauseGroupHelp: 'No job of the group starts until it is resumed. Running jobs continue, and new ones are accepted.',
   pauseLength: 'Duration',
-  untilResumed: 'Until it is resumed',
+  pauseLengthHint: 'Such as 90m, 6h or 3d. Empty means until it is resumed.',
+  noPauseLength: (text: string): string => `${text} is no duration of up to 366 days. Write it like 90m, 6h or 3d.`,
+  onlyFirst: (count: number): string => `These are only the first ${count}.`,
   groupPaused: (group: string): string => `${group} is paused.`,
   resumeGroupTitle: (group: string): string => `Resume ${group}?`,
   resumeGroupHelp: (ready: string): string => `${ready} ready jobs can start.`,

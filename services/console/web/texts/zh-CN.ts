@@ -68,6 +68,7 @@ export const zhCN = {
     SLEEPS: '进入休眠',
   },
   scheduleStates: { ACTIVE: '启用', SUSPENDED: '已暂停', OVER: '已结束', DELETED: '已删除' },
+  withoutRegistry: '无法连接注册中心',
   nodeStates: {
     ONLINE: '在线',
     LOST: '连接中断',
@@ -76,7 +77,7 @@ export const zhCN = {
     DRAINED: '已停止派发',
     GONE: '已离线',
     UNREACHABLE: '无响应',
-    CUT_OFF: '无法连接存储或注册中心',
+    CUT_OFF: '无法连接存储',
   },
   kinds: { JOB_TRACKER: 'JobTracker', TASK_TRACKER: '执行节点', JOB_CLIENT: '结果接收方' },
   choices: {
@@ -146,12 +147,6 @@ export const zhCN = {
     window: (interval, from, to) => `${from} 至 ${to} 每隔 ${interval}`,
   },
 
-  why: {
-    held: '分组已暂停',
-    noWorker: '没有已连接的执行节点',
-    noSlot: '所有执行节点都在忙',
-    limit: (max) => `分组已达到上限 ${max}`,
-  },
   reasons: {
     NO_WORKER: '没有已连接的执行节点',
     NO_RUNNER: '没有执行节点认识该类型',
@@ -287,7 +282,14 @@ export const zhCN = {
   noLines: '没有日志，或日志已超过保留期限。',
   droppedLines: (count) => `到此为止已丢弃 ${count} 行。日志只保留最早和最新的行。`,
   cutLine: '（已截断）',
-  lines: (shown, all) => (shown === all ? `${all} 行` : `${all} 行中的 ${shown} 行`),
+  lines: (count) => `${count} 行`,
+  lastLines: (count) => `最后 ${count} 行`,
+  matches: (count) => `整个日志中有 ${count} 行匹配`,
+  lastMatches: (count) => `最后 ${count} 行匹配。下载可获得全部。`,
+  searchingLog: '正在搜索整个日志…',
+  inContext: '查看上下文',
+  backToMatches: '返回匹配结果',
+  backToLogEnd: '跳到日志末尾',
   moreLines: '加载更早的行',
 
   payload: '数据',
@@ -351,7 +353,9 @@ export const zhCN = {
   pauseGroupTitle: (group) => `暂停 ${group}？`,
   pauseGroupHelp: '恢复之前，该分组不会启动任何任务。运行中的会继续，新任务仍会接收。',
   pauseLength: '时长',
-  untilResumed: '直到手动恢复',
+  pauseLengthHint: '例如 90m、6h 或 3d。留空表示直到手动恢复。',
+  noPauseLength: (text) => `${text} 不是 366 天以内的时长。请写成 90m、6h 或 3d。`,
+  onlyFirst: (count) => `这里只列出前 ${count} 个。`,
   groupPaused: (group) => `${group} 已暂停。`,
   resumeGroupTitle: (group) => `恢复 ${group}？`,
   resumeGroupHelp: (ready) => `${ready} 个就绪任务可以启动。`,

@@ -11,6 +11,7 @@ export const zhSearch = {
     inPayloads: '同时搜索任务数据',
     runsWith: '包含此文本的运行',
     schedulesWith: '包含此文本的定时计划',
+    exactFirst: '任务 ID 完全相同的运行排在最前。',
     asPart: (text) => `查找所有包含“${text}”的运行`,
     itsSchedules: '符合此搜索的定时计划',
     butNoPayloads: '符合此搜索的定时计划（不搜索任务数据）',
