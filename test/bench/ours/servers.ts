@@ -183,8 +183,8 @@ export async function allOwn(
   };
   const complete = async (): Promise<boolean> => {
     const all = await Promise.all(admins.map(owned));
-    const shared = oneOwner || all.every((each) => each.owned > 0);
     const partitions = Math.max(...all.map((each) => each.partitions));
+    const shared = oneOwner || partitions < all.length || all.every((each) => each.owned > 0);
     return shared && partitions > 0 && all.reduce((sum, each) => sum + each.owned, 0) === partitions;
   };
   await eventually(() => complete().catch(() => false), {

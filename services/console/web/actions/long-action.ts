@@ -41,6 +41,24 @@ export async function* pagesOf<M extends PagedChange>(
   }
 }
 
+/** Returns the chosen groups, or all groups if none is chosen. */
+export async function groupsFor(chosen: readonly string[]): Promise<readonly string[]> {
+  if (chosen.length > 0) return chosen;
+  const { queues = [] } = await call('AdminService/ListQueues', {});
+  return queues.map(({ node_group: group }) => group ?? '');
+}
+
+/** Returns the runs of all those replies. No groups means all groups. */
+export async function runsOfAllPages<M extends PagedChange>(
+  method: M,
+  groups: readonly string[],
+  request: Request<M>,
+): Promise<Run[]> {
+  const runs: Run[] = [];
+  for await (const page of pagesOf(method, await groupsFor(groups), request)) runs.push(...page);
+  return runs;
+}
+
 /** Makes a step of each page of changed runs. */
 export async function* stepsOfPages(pages: AsyncIterable<Run[]>): Steps {
   for await (const runs of pages)

@@ -16,14 +16,7 @@ import { type StateName, stateOf } from './state.tsx';
 import { prefixChoice } from './text-choice.tsx';
 import { BulkPlan, type ReadPlans } from '../plan/bulk-plan.tsx';
 import { type PlanRow, remark } from '../../../../shared/rerun/plan.ts';
-import { pagesOf, runSteps, type Steps, stepsOfPages } from '../actions/long-action.ts';
-
-/** Returns the chosen groups, or all groups if none is chosen. */
-export async function groupsFor(chosen: readonly string[]): Promise<readonly string[]> {
-  if (chosen.length > 0) return chosen;
-  const { queues = [] } = await call('AdminService/ListQueues', {});
-  return queues.map(({ node_group: group }) => group ?? '');
-}
+import { groupsFor, pagesOf, runSteps, type Steps, stepsOfPages } from '../actions/long-action.ts';
 
 /** Returns the URL of the page that shows the results of a bulk retry. */
 export function rerunAddress({ groups, filter, endedFrom, endedBefore, since, count, isFromStart }: Rerun): string {

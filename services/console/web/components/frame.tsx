@@ -5,7 +5,7 @@ import { escapeInvisible } from '../format.ts';
 import { mainPages, route } from '../state/address.ts';
 import { send } from '../state/call.ts';
 import { connection, pause } from '../state/live.ts';
-import { denialReason, endSession, session } from '../state/session.ts';
+import { endSession, mayOpen, session } from '../state/session.ts';
 import { t } from '../texts/texts.ts';
 import { Icon } from './icon.tsx';
 import { openGlobalSearch } from './global-search.tsx';
@@ -51,7 +51,7 @@ function PageLinks({ pages }: { pages: readonly (typeof mainPages)[number][] }):
 function Navigation(): JSX.Element {
   return (
     <nav class="pages" aria-label={t.pagesLabel}>
-      <PageLinks pages={mainPages.filter(([name]) => name !== 'audit' || !denialReason('AdminService/ListAudit'))} />
+      <PageLinks pages={mainPages.filter(([name]) => mayOpen(name))} />
       <a href="new" class="new" aria-current={route.value.path === 'new' ? 'page' : undefined}>
         <Icon name="plus" />
         <span>{t.pages.new}</span>

@@ -4,6 +4,7 @@ import { useEffect, useMemo, useState } from 'preact/hooks';
 import { addressOf, navigate, mainPages, runAddress, scheduleAddress } from '../state/address.ts';
 import { call } from '../state/call.ts';
 import type { Job, Run } from '../state/calls.ts';
+import { mayOpen } from '../state/session.ts';
 import { t } from '../texts/texts.ts';
 import { Dialog } from './dialog.tsx';
 import { Icon, type IconName } from './icon.tsx';
@@ -40,13 +41,15 @@ export function GlobalSearch(): JSX.Element | null {
 }
 
 const pageEntries = (): SearchEntry[] =>
-  ([...mainPages, ['settings', 'settings'], ['new', 'new']] as const).map(([name, path]) => ({
-    icon: 'right',
-    text: t.pages[name],
-    kind: t.page,
-    href: addressOf(path),
-    rank: 0,
-  }));
+  ([...mainPages, ['settings', 'settings'], ['new', 'new']] as const)
+    .filter(([name]) => mayOpen(name))
+    .map(([name, path]) => ({
+      icon: 'right',
+      text: t.pages[name],
+      kind: t.page,
+      href: addressOf(path),
+      rank: 0,
+    }));
 
 function labelOf(job: Job | undefined): string {
   return [shownTaskId(job), job?.title].filter(Boolean).join(' · ');

@@ -9,8 +9,15 @@ import { notify } from '../components/notice.tsx';
 import { call } from '../state/call.ts';
 import type { Request, Run } from '../state/calls.ts';
 import { t } from '../texts/texts.ts';
-import { runsOfAllPages } from './all-pages.ts';
-import { type Effect, pagesOf, runSteps, type Steps, stepsOfEach, stepsOfPages } from '../actions/long-action.ts';
+import {
+  type Effect,
+  pagesOf,
+  runsOfAllPages,
+  runSteps,
+  type Steps,
+  stepsOfEach,
+  stepsOfPages,
+} from '../actions/long-action.ts';
 
 export type DismissFilter = Pick<
   Request<'JobService/DismissFailures'>,

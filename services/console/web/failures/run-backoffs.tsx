@@ -4,8 +4,15 @@ import { notify } from '../components/notice.tsx';
 import { call } from '../state/call.ts';
 import type { Run } from '../state/calls.ts';
 import { t } from '../texts/texts.ts';
-import { runsOfAllPages } from './all-pages.ts';
-import { type Effect, pagesOf, runSteps, type Steps, stepsOfEach, stepsOfPages } from '../actions/long-action.ts';
+import {
+  type Effect,
+  pagesOf,
+  runsOfAllPages,
+  runSteps,
+  type Steps,
+  stepsOfEach,
+  stepsOfPages,
+} from '../actions/long-action.ts';
 
 function askToRunNow(runs: readonly Run[], move: () => Steps, onDone?: () => void): void {
   if (runs.length === 0) return notify({ text: t.failures.noBackoffs });

@@ -57,3 +57,8 @@ export function denialReason(method: Method | 'payloads', group?: string): strin
   if (group === undefined || groups.length === 0) return t.needsRole(roles);
   return group === '' ? t.needsRoleInAll(roles) : t.needsRoleIn(roles, group);
 }
+
+/** Whether the user's roles let a page show anything. */
+export function mayOpen(page: string): boolean {
+  return page !== 'audit' || !denialReason('AdminService/ListAudit');
+}

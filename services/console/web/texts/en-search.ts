@@ -48,6 +48,5 @@ export const enSearch = {
       none: 'No suspended schedule fits.',
       done: (count: number): string => `${counted(count, 'schedule')} resumed.`,
     },
-    left: (count: number): string => `${counted(count, 'schedule')} left:`,
   },
 };

@@ -46,6 +46,5 @@ export const zhSearch = {
       none: '没有符合条件且已暂停的定时计划。',
       done: (count) => `已恢复 ${schedules(count)}。`,
     },
-    left: (count) => `还剩 ${schedules(count)}：`,
   },
 } satisfies typeof enSearch;
