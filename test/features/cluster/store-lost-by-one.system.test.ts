@@ -47,6 +47,8 @@ describe.each<[string, ClusterOptions]>([
   it('hands over its partitions and the lead, comes back with the store, and stops without it', async () => {
     const { cluster, load, links } = await start(options);
     const [a, b] = [cluster.tracker('a'), cluster.tracker('b')];
+    // A tracker is missed only if a round of the problems has seen it.
+    for (const { address } of [a, b]) await lts(['problem', 'list', '--target', address]);
     links.a.refuse();
     const hasAll = async (): Promise<boolean> => {
       const { owned, map } = await b.admin.cluster();
