@@ -112,14 +112,16 @@ async function readFailures(
   const openOf = openOnes(store, failures);
   const stopAt = clock.monotonic() + openSearchMs;
   let before: number | undefined;
-  let [searchedAfter, foundOpen] = [0, 0];
+  let [searchedAfter, foundOpen, readRows] = [0, 0, 0];
   /** Reads the next page, and counts all its runs or only the open ones. */
   const read = async (countsAll: boolean): Promise<void> => {
-    const rows = countsAll ? Math.min(max, pageRows) : pageRows;
+    // As long as all runs are open, none is read beyond the wanted number.
+    const rows = Math.min(countsAll ? max : foundOpen === readRows ? max - foundOpen : Infinity, pageRows);
     const page = await searches.run(() => store.status.listInstances({ ...filter, before, limit: rows }));
     await failures.add(page.rows);
     const open = request.open_first ? await openOf(page.rows) : [];
     foundOpen += open.length;
+    readRows += page.rows.length;
     for (const row of countsAll ? page.rows : open) {
       const parent = await enclosingRunOf(store, row);
       tally.add({
