@@ -26,6 +26,8 @@ const variablePatterns: readonly (readonly [RegExp, string])[] = [
 /** Patterns of a status code of HTTP, SMTP or FTP: after a word that announces it, and before its own text. */
 const statusPatterns: readonly RegExp[] = [
   /(?:(?:status|error|response)[ _-]?code|\b(?:status|responded(?: with)?|http(?:\/[\d.]{1,3})?|smtp|ftp)(?: error)?|状态码|错误码)[ :：="'([]{1,4}([1-5]\d\d)(?![\w/]|[.,]\d)/gi,
+  // After these verbs, a number before a word is a count.
+  /\b(?:returned|replied|answered|got|received|gave|failed with) ([45]\d\d)(?=$|[:;)]|[.,](?!\d)| (?:[A-Z(]|(?:for|from|on|at|after)\b))/g,
   /(?:^|: \(?)([45]\d\d)(?= [A-Z][a-z]|[ -][45]\.\d|, b['"])/g,
 ];
 
@@ -95,7 +97,8 @@ export function commonText(message: string): string {
 
 function commonLine(given: string): string {
   const line = given.replaceAll(/[ \t]+/g, ' ');
-  const statuses = statusPatterns.flatMap((pattern) => Array.from(line.matchAll(pattern), ([, code]) => code));
+  const patterns = /\b[1-5]\d\d\b/.test(line) ? statusPatterns : [];
+  const statuses = patterns.flatMap((pattern) => Array.from(line.matchAll(pattern), ([, code]) => code));
   const common = variablePatterns.reduce((text, [pattern, sign]) => text.replaceAll(pattern, sign), line);
   return [common, ...statuses].join(' ');
 }

@@ -2,7 +2,7 @@
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { JobClient } from '../../../services/job-client/index.ts';
-import { TaskTracker } from '../../../services/task-tracker/index.ts';
+import { DoNotRetry, TaskTracker } from '../../../services/task-tracker/index.ts';
 import { type Console, post, startConsole } from '../../bench/console/start-console.ts';
 import { storeParent } from '../../bench/frame/disk.ts';
 import { grownPostgres, grownSqlite, history, indexAll } from '../../bench/growth/history.ts';
@@ -116,6 +116,47 @@ describe.each(['sqlite', 'postgres'] as const)('on %s', (store) => {
       .first()
       .getByText('Its key is paused · Until')
       .waitFor();
+  });
+
+  it('a run shows its failed parts among hundreds, and a retry by text is one change that runs only the matches', async () => {
+    const billed: string[] = [];
+    let isDown = true;
+    const worker = new TaskTracker({
+      trackers: trackers.addresses,
+      nodeGroup: 'bills',
+      dataDir: `${trackers.folder}/bills`,
+      runners: ({ job, shard }) => {
+        if (job.taskId.startsWith('bill') && isDown)
+          throw new DoNotRetry(job.taskId.endsWith('7') ? 'declined' : 'bank is down');
+        if (job.taskId.startsWith('bill')) billed.push(job.taskId);
+        else if (shard?.index === 3) throw new DoNotRetry('shard three has no file');
+      },
+    });
+    await worker.start();
+    onTestFinished(() => worker.drain(0));
+    const { instance_id: id } = await client.submit({ node_group: 'bills', task_id: 'all', sharding: { count: 300 } });
+    await open(`runs/${id}`);
+    await page.locator('.runs [data-row]').first().getByText('shard three has no file').waitFor();
+
+    const tasks = Array.from({ length: 50 }, (_, at) => `bill-${at}`);
+    await client.submitMany(tasks.map((task_id) => ({ node_group: 'bills', task_id })));
+    await eventually(
+      async () =>
+        (await client.list({ text: 'bill-', node_group: 'bills', states: ['INSTANCE_STATE_FAILED'] })).instances
+          .length === 50,
+    );
+    isDown = false;
+    let starts = 0;
+    page.on(
+      'request',
+      (sent) => void (starts += Number(sent.url().endsWith('RetryJobs') && !sent.postData()?.includes('dry_run'))),
+    );
+    await open('runs?state=failed&group=bills&text=bank');
+    await button(page, 'Run all failed ones again…').click();
+    await confirm(page, 'bill-1', 'Run again');
+    await shows('45 jobs start again');
+    await eventually(() => billed.length >= 45);
+    expect([billed.toSorted(), starts]).toEqual([tasks.filter((task) => !task.endsWith('7')).toSorted(), 1]);
   });
 
   it('the filter of a log finds an early line, and shows the lines around it', async () => {

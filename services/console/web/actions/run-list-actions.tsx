@@ -40,12 +40,14 @@ function actionsOnFailures(filter: Filter): Action[] {
   const { failure_state: state = 'FAILURE_STATE_OPEN' } = filter;
   const reopen = async (): Promise<void> => undoDismissals(await findRuns(filter));
   if (state === 'FAILURE_STATE_DISMISSED')
-    return [{ label: t.failures.reopenAll, method: 'JobService/DismissFailures', group, run: reopen }];
+    return [
+      { label: t.failures.reopenAll, method: 'JobService/DismissFailures', group: group || undefined, run: reopen },
+    ];
   if (state !== 'FAILURE_STATE_OPEN') return [];
   const [endedFrom, endedBefore] = [Number(filter.time_from ?? 0), Number(filter.time_before ?? 0)];
   const which = { filter: { task_id, type, task_tracker, cause }, endedFrom, endedBefore };
   const groups = group === '' ? [] : [group];
-  // DismissFailures and the page of a bulk retry lack these filters, so the page finds the runs and names each.
+  // DismissFailures and the page of a bulk retry lack these filters.
   const isById = Boolean(filter.text || filter.limit_key || filter.min_duration);
   const dismiss = async (): Promise<void> =>
     isById
@@ -54,8 +56,8 @@ function actionsOnFailures(filter: Filter): Action[] {
   const retry = (): Promise<void> =>
     isById || filter.failure_state ? retryFound(filter, which) : retryAll(groups, which);
   return [
-    { label: t.allAgain, method: 'JobService/RetryJobs', group, run: retry },
-    { label: t.failures.dismissAll, method: 'JobService/DismissFailures', group, run: dismiss },
+    { label: t.allAgain, method: 'JobService/RetryJobs', group: group || undefined, run: retry },
+    { label: t.failures.dismissAll, method: 'JobService/DismissFailures', group: group || undefined, run: dismiss },
   ];
 }
 
@@ -79,7 +81,7 @@ function actionsOnLiveRuns(filter: Filter, choice: string): Action[] {
   const cancel: Action = {
     label: t.cancelAll,
     method: 'JobService/CancelJobs',
-    group,
+    group: group || undefined,
     isDangerous: true,
     run: () => (filter.text ? cancelFound(filter, usual) : cancelAll(group, which, usual)),
   };
@@ -88,5 +90,8 @@ function actionsOnLiveRuns(filter: Filter, choice: string): Action[] {
     isSearch || from || before
       ? runBackoffsNow(await findRuns(filter))
       : runAllBackoffsNow(group === '' ? [] : [group], { task_id, type });
-  return [{ label: t.failures.runAllNow, method: 'JobService/RunBackoffsNow', group, run: runNow }, cancel];
+  return [
+    { label: t.failures.runAllNow, method: 'JobService/RunBackoffsNow', group: group || undefined, run: runNow },
+    cancel,
+  ];
 }

@@ -58,6 +58,8 @@ function ProblemRow(props: { problem: Problem; others?: number; children: Compon
   const { headline, href } = describeProblem(isBrief ? { ...problem, values: { ...values, title: '' } } : problem);
   const reason = String(values?.['reason'] ?? '');
   const explanation = values?.['slow'] ? t.explanations['slow'] : (t.explanations[reason] ?? t.explanations[kind]);
+  // The cause is that of the newest run, and the others may have failed for other causes.
+  const isOneOfMany = ofFailures.includes(kind) && num(problem.count) > 1 && cause !== '' && !explanation;
   const silencedUntil = num(problem.silenced_until);
   return (
     <li class={severity === 'critical' ? 'bad' : ''}>
@@ -67,6 +69,7 @@ function ProblemRow(props: { problem: Problem; others?: number; children: Compon
           {isBrief ? <Lead problem={worded(problem)} headline={headline} /> : <strong>{headline}</strong>}{' '}
           <span class="why">
             {reason in t.explanations && `${reasonText(reason)} · `}
+            {isOneOfMany && `${t.latestError} `}
             {explanation ??
               (isBrief && cause
                 ? inPlainWords(causeText({ state: 'INSTANCE_STATE_FAILED', message: cause }))

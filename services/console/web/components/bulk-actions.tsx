@@ -1,15 +1,14 @@
-import { signal } from '@preact/signals';
+import { type Signal, signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { formatCount } from '../format.ts';
 import { addressOf, navigate } from '../state/address.ts';
-import { call } from '../state/call.ts';
 import { num, type Request, type Run } from '../state/calls.ts';
 import { findRuns } from '../state/find-all.ts';
-import { eachPage, requestOf, type Rerun, startRuns } from '../state/reruns.ts';
+import { eachPage, requestOf, type Rerun, retryPages, startRuns } from '../state/reruns.ts';
 import { t } from '../texts/texts.ts';
-import { ask, errorText } from './dialog.tsx';
+import { ask, errorText, type Progress } from './dialog.tsx';
 import { groupsOf, Names } from './names.tsx';
-import { notify } from './notice.tsx';
+import { type Notice, notify } from './notice.tsx';
 import { AgainChoice, CancelHelp, cancelEach, runSeveralAgain } from './run-actions.tsx';
 import { minuteText } from './run-filters.tsx';
 import { type StateName, stateOf } from './state.tsx';
@@ -66,7 +65,7 @@ function notifyNothingToRetry(skipped: number, { filter, endedBefore }: FailedRu
   notify({ text: t.search.ranSince(skipped), isBad: true, link: { href, text: t.search.laterFailures } });
 }
 
-/** Retries the failed runs of a text search by id after a confirmation, unless their task has run since. */
+/** Retries the failed runs of a search after a confirmation, unless their task has run since. If the user leaves some out, it names each. */
 export async function retryFound(
   search: Request<'AdminService/ListInstances'>,
   which: FailedRunsFilter,
@@ -79,7 +78,20 @@ export async function retryFound(
   const isFromStart = signal(false);
   const askAgain = (): void => {
     const { chosen, names } = choose(runs);
-    runSeveralAgain(chosen, () => undefined, names, isFromStart);
+    if (chosen.length < runs.length || chosen.length === 1)
+      return runSeveralAgain(chosen, () => undefined, names, isFromStart);
+    const { text = '', in_payloads = false, limit_key = '', min_duration = 0, failure_state } = search;
+    const filter = {
+      ...which.filter,
+      text,
+      in_payloads,
+      limit_key,
+      min_duration,
+      ...(failure_state && { failure_state }),
+    };
+    askToRetry(runs, { ...which, filter }, { names, isFromStart }, (rerun, force, progress) =>
+      runSteps(progress, runs.length, retrySteps(rerun, force), t.runsAgain),
+    );
   };
   const choose = prefixChoice(search.text ?? '', askAgain);
   askAgain();
@@ -89,12 +101,38 @@ export async function retryFound(
 export async function retryAll(chosen: readonly string[], which: FailedRunsFilter): Promise<void> {
   const { found, skipped, since } = await findUnretried(chosen, which);
   if (found.length === 0) return notifyNothingToRetry(skipped, which);
-  const groups = groupsOf(found);
+  askToRetry(found, which, { names: <Names of={found} />, isFromStart: signal(false) }, async (confirmed, force) => {
+    const rerun = { ...confirmed, since, count: found.length };
+    startRuns(rerun, {}, force).catch((error: unknown) => notify({ text: errorText(error), isBad: true }));
+    navigate(rerunAddress(rerun));
+    return undefined;
+  });
+}
+
+type ConfirmedRerun = Omit<Rerun, 'since' | 'count'>;
+
+async function* retrySteps(rerun: ConfirmedRerun, force: boolean): Steps {
+  for (const group of rerun.groups)
+    for await (const { jobs = [] } of retryPages({ ...requestOf(rerun, group), force }))
+      yield jobs.map(({ outcome, message = '' }) => {
+        if (outcome === 'RETRY_OUTCOME_REJECTED') return { refusal: new Error(message) };
+        return outcome === 'RETRY_OUTCOME_ACCEPTED' ? 'changed' : 'skipped';
+      });
+}
+
+/** Shows the runs that a filter has found with their plan, and asks for confirmation. */
+function askToRetry(
+  found: readonly Run[],
+  which: FailedRunsFilter,
+  { names, isFromStart }: { names: JSX.Element; isFromStart: Signal<boolean> },
+  start: (rerun: ConfirmedRerun, force: boolean, progress: Progress) => Promise<Notice | undefined>,
+): void {
+  const [groups, force] = [groupsOf(found), signal(false)];
   // Retry only the counted runs. The user has not confirmed runs that fail meanwhile.
   const endedBefore = justAfterLatest(found, 'ended_at');
-  const [isFromStart, force] = [signal(false), signal(false)];
+  const confirmed = (): ConfirmedRerun => ({ ...which, groups, endedBefore, isFromStart: isFromStart.value });
   const read: ReadPlans = async (take) => {
-    const asked = { ...which, endedBefore, isFromStart: isFromStart.value };
+    const asked = confirmed();
     for (const group of groups)
       await eachPage({ ...requestOf(asked, group), dry_run: true }, ({ jobs = [] }) =>
         jobs.every(({ instance = {}, plan = [], message }) =>
@@ -103,22 +141,18 @@ export async function retryAll(chosen: readonly string[], which: FailedRunsFilte
       );
   };
   ask({
+    key: 'again',
     title: t.againTitle(found.length),
     body: (
       <>
-        <Names of={found} />
+        {names}
         <p>{t.inGroups(groups)}</p>
         <AgainChoice isFromStart={isFromStart} />
         <BulkPlan {...{ read, isFromStart, force }} />
       </>
     ),
     button: t.runAgain,
-    run: async () => {
-      const rerun = { ...which, groups, endedBefore, since, count: found.length, isFromStart: isFromStart.value };
-      startRuns(rerun, {}, force.value).catch((error: unknown) => notify({ text: errorText(error), isBad: true }));
-      navigate(rerunAddress(rerun));
-      return undefined;
-    },
+    run: (_consent, progress) => start(confirmed(), force.value, progress),
   });
 }
 

@@ -189,6 +189,7 @@ function searchActions(text: string): SearchEntry[] {
   if (idPattern.test(text)) return [{ icon: 'play', text, kind: t.run, href: runAddress(text.toLowerCase()), rank: 0 }];
   return [
     { icon: 'search', text, kind: t.runsOfTask, href: addressOf('runs', { task: text }), rank: 0 },
+    { icon: 'search', text, kind: t.search.runsOfKey, href: addressOf('runs', { key: text }), rank: 0 },
     { icon: 'search', text, kind: t.search.runsWith, href: addressOf('runs', { text }), rank: 0 },
     { icon: 'search', text, kind: t.search.schedulesWith, href: addressOf('schedules', { text }), rank: 0 },
   ];

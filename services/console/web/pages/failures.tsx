@@ -12,13 +12,14 @@ import { Loaded } from '../components/loaded.tsx';
 import { retryAll } from '../components/bulk-actions.tsx';
 import { Field, FilterForm, minuteText, TimeRangeSelect, timesOf } from '../components/run-filters.tsx';
 import { RelativeTime, Time } from '../components/text.tsx';
-import { addressOf, route, runAddress } from '../state/address.ts';
-import { type Cause, num } from '../state/calls.ts';
-import { useWatch } from '../state/live.ts';
+import { addressOf, route, runAddress, setQuery } from '../state/address.ts';
+import { type Cause, num, type Response } from '../state/calls.ts';
+import { useWatch, type Watched } from '../state/live.ts';
 import { t } from '../texts/texts.ts';
 
 /** Maximum types that a cause lists. At this number, it may have more. */
 const maxListedTypes = 10;
+const maxShownCauses = 500;
 
 /** Filter of the failures page. Its links and buttons use the same one. */
 interface Filter {
@@ -55,6 +56,18 @@ function runsOf(
   return addressOf('runs', { state: 'failed', cause, group, type, from, to, parts: parent && '1' });
 }
 
+/** Watches the causes. While a long search runs, they are those of the newest failures. */
+function useCauses(
+  filter: Filter,
+  pageSize: number,
+): { found: Watched<Response<'StatisticsService/ListFailures'>>; isSearching: boolean } {
+  const request = { ...filter, by_count: true };
+  const all = useWatch('StatisticsService/ListFailures', { ...request, open_first: true, page_size: pageSize });
+  const isSearching = all.data === undefined || all.isOld;
+  const newest = useWatch('StatisticsService/ListFailures', isSearching ? { ...request, max_runs: 1_000 } : undefined);
+  return { found: isSearching && newest.data !== undefined && !newest.isOld ? newest : all, isSearching };
+}
+
 /** Page of failures, grouped by cause. */
 export function Failures(): JSX.Element {
   const { query } = route.value;
@@ -62,18 +75,11 @@ export function Failures(): JSX.Element {
   const filter = { node_group: query.get('group') ?? '', type: query.get('type') ?? '', ...timesOf(query, '7d') };
   // Set the start explicitly: without one, the list covers the last 24 hours, but a retry would cover all time.
   filter.time_from ||= Math.floor((filter.time_before || Date.now()) / 60_000 - 7 * 24 * 60) * 60_000;
-  const all = useWatch('StatisticsService/ListFailures', { ...filter, by_count: true, open_first: true });
-  const isSearching = all.data === undefined || all.isOld;
-  // Show the newest failures at once while a long search runs.
-  const newest = useWatch(
-    'StatisticsService/ListFailures',
-    isSearching ? { ...filter, by_count: true, open_first: true, max_runs: 1_000 } : undefined,
-  );
+  const { found, isSearching } = useCauses(filter, query.has('all') ? maxShownCauses : 50);
   const { again, dismiss } = actionsOn(filter, [filter.node_group]);
   const inBackoff = backoffCount(
     queues.filter((queue) => !filter.node_group || queue.node_group === filter.node_group),
   );
-  const found = isSearching && newest.data !== undefined && !newest.isOld ? newest : all;
   const { causes: listed = [], more: unlisted, searched_after: unread } = all.data ?? {};
   const isSettled =
     !isSearching && num(unlisted) + num(unread) === 0 && listed.every((cause) => openCount(cause) === 0);
@@ -102,7 +108,7 @@ export function Failures(): JSX.Element {
         {({ causes = [], more, searched_after: searched }) => (
           <>
             {causes.length === 0 ? <NoFailures filter={filter} /> : <CauseList causes={causes} filter={filter} />}
-            {num(more) > 0 && <p class="hint">{t.moreCauses(num(more))}</p>}
+            {num(more) > 0 && <MoreCauses count={num(more)} />}
             {num(searched) > 0 && (
               <p class="hint">
                 {isSearching ? t.searching : t.searchedUntil} <Time at={num(searched)} />
@@ -113,6 +119,15 @@ export function Failures(): JSX.Element {
         )}
       </Loaded>
     </>
+  );
+}
+
+function MoreCauses({ count }: { count: number }): JSX.Element {
+  if (route.value.query.has('all')) return <p class="hint">{t.moreCauses(count)}</p>;
+  return (
+    <button type="button" class="quiet" onClick={() => setQuery({ all: '1' })}>
+      {t.andMore(count)}
+    </button>
   );
 }
 

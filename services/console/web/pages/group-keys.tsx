@@ -11,7 +11,7 @@ import { useWatch, type Watched } from '../state/live.ts';
 import { keyTexts } from '../texts/key-texts.ts';
 import { t } from '../texts/texts.ts';
 import { askKeyLimits } from './limit-dialogs.tsx';
-import { askPause } from './pause-dialog.tsx';
+import { askPause, type PauseReply } from './pause-dialog.tsx';
 
 const maxShownKeys = 20;
 
@@ -75,10 +75,11 @@ function isPaused(key: Key): boolean {
 function KeyButtons({ group, of }: { group: string; of: Key }): JSX.Element {
   const texts = keyTexts();
   const [key, wasPaused] = [of.limit_key ?? '', isPaused(of)];
-  const set = (change: Request<'AdminService/SetKeyLimits'>): Promise<unknown> =>
+  const set = (change: Request<'AdminService/SetKeyLimits'>): Promise<PauseReply> =>
     call('AdminService/SetKeyLimits', { node_group: group, limit_key: key, ...change });
-  const pause = (): void =>
-    askPause({ title: texts.pauseTitle(key), help: texts.pauseHelp, done: texts.isPaused(key), set });
+  const hasJobs = num(of.running) + num(of.ready) + num(of.held) > 0;
+  const help = hasJobs ? texts.pauseHelp : `${texts.noJobs} ${texts.pauseHelp}`;
+  const pause = (): void => askPause({ title: texts.pauseTitle(key), help, done: texts.isPaused(key), set });
   const resume = (): void =>
     ask({
       title: texts.resumeTitle(key),

@@ -16,7 +16,7 @@ import { useWatch } from '../state/live.ts';
 import { t } from '../texts/texts.ts';
 import { GroupKeys, HeldByKeys, useKeys } from './group-keys.tsx';
 import { askGroupLimits } from './limit-dialogs.tsx';
-import { askPause } from './pause-dialog.tsx';
+import { askPause, type PauseReply } from './pause-dialog.tsx';
 
 /** A count of runs that links to their list. */
 function RunCount({
@@ -110,7 +110,7 @@ const columns: () => Column<Queue>[] = () => [
 function Buttons({ queue }: { queue: Queue }): JSX.Element {
   const name = queue.node_group ?? '';
   const wasHeld = isHeld(queue);
-  const set = (change: Request<'AdminService/SetGroupLimits'>): Promise<unknown> =>
+  const set = (change: Request<'AdminService/SetGroupLimits'>): Promise<PauseReply> =>
     call('AdminService/SetGroupLimits', { node_group: name, ...change });
   const pause = (): void =>
     askPause({ title: t.pauseGroupTitle(name), help: t.pauseGroupHelp, done: t.groupPaused(name), set });

@@ -8,12 +8,18 @@ import { formatTime } from '../format.ts';
 import { CallError } from '../state/call.ts';
 import { t } from '../texts/texts.ts';
 
+/** The reply for a group has the end of a timed pause. That for a key has `paused` only if there is no end. */
+export interface PauseReply {
+  limits?: { paused?: boolean };
+  paused_until?: string | number;
+}
+
 interface Pause {
   title: string;
   help: string;
   /** Text after a pause without an end. */
   done: string;
-  set: (change: { pause_for: number } | { limits: { paused: true } }) => Promise<unknown>;
+  set: (change: { pause_for: number } | { limits: { paused: true } }) => Promise<PauseReply>;
 }
 
 /** Opens the dialog that pauses a group or a key, for a duration or without an end. */
@@ -27,8 +33,10 @@ export function askPause({ title, help, done, set }: Pause): void {
       const ms = pauseMsOf(typed);
       if (typed !== '' && ms === undefined)
         throw new CallError({ code: 'invalid_argument', reason: 'INVALID_ARGUMENT', message: t.noPauseLength(typed) });
-      await set(ms === undefined ? { limits: { paused: true } } : { pause_for: ms });
-      return { text: ms === undefined ? done : t.pausedUntil(formatTime(Date.now() + ms)) };
+      const reply = await set(ms === undefined ? { limits: { paused: true } } : { pause_for: ms });
+      if (ms === undefined) return { text: done };
+      const isEndless = reply.limits?.paused && !reply.paused_until;
+      return isEndless ? { text: t.staysPaused, isBad: true } : { text: t.pausedUntil(formatTime(Date.now() + ms)) };
     },
   });
 }

@@ -17,6 +17,7 @@ import { addressOf, runAddress, scheduleAddress } from '../state/address.ts';
 import { type Job, num, type Run as RunData } from '../state/calls.ts';
 import { useWatch } from '../state/live.ts';
 import { denialReason } from '../state/session.ts';
+import { failedStates } from '../state/reruns.ts';
 import { t } from '../texts/texts.ts';
 import { readJournal } from '../../../../shared/workflow/journal.ts';
 import { DurableSteps } from '../workflow/durable-steps.tsx';
@@ -194,6 +195,8 @@ function Progress({ run }: { run: RunData }): JSX.Element | null {
   );
 }
 
+const maxShownParts = 20;
+
 /** Lists the shards or other parts of a run, if it has any. */
 function Parts({
   id,
@@ -206,17 +209,20 @@ function Parts({
 }): JSX.Element {
   const found = useWatch('AdminService/ListInstances', { parent: id, page_size: 200, with_steps: true });
   const runs = found.data?.instances ?? [];
+  const isWholeList = !found.data?.next_page_token;
+  const ofFailed = { parent: id, states: [...failedStates], page_size: maxShownParts, with_steps: true };
+  const failed = useWatch('AdminService/ListInstances', isWholeList ? undefined : ofFailed).data?.instances;
   if (runs.length === 0 && sharding === undefined) return <></>;
   const counts = new Map<string, RunData[]>();
   for (const run of runs) counts.set(stateOf(run), [...(counts.get(stateOf(run)) ?? []), run]);
-  const bad = runs.filter((run) => ['FAILED', 'LOST'].includes(stateOf(run)));
+  const isBad = (run: RunData): boolean => ['FAILED', 'LOST'].includes(stateOf(run));
+  const bad = (!isWholeList && failed) || runs.filter(isBad);
   const nameOf = (run: RunData): string => {
     const name = shownTaskId(run.job);
     const parameter = sharding?.parameters?.[Number(name)];
     return parameter === undefined ? name : `${name} · ${parameter}`;
   };
-  const isWholeList = !found.data?.next_page_token;
-  const shown = [...bad, ...runs.filter((run) => !bad.includes(run))].slice(0, 20);
+  const shown = [...bad, ...runs.filter((run) => !isBad(run))].slice(0, maxShownParts);
   return (
     <section>
       <h2>{t.parts}</h2>

@@ -170,6 +170,7 @@ function SelectionBar({
 
 function NothingFound({ next, searched }: { next: string; searched: number }): JSX.Element {
   const query = Object.fromEntries(route.value.query);
+  const name = query['task'] ?? query['text'];
   return (
     <div class="empty">
       <h2>{t.nothingFits}</h2>
@@ -181,6 +182,11 @@ function NothingFound({ next, searched }: { next: string; searched: number }): J
         {query['task'] && (
           <a href={addressOf('runs', { ...query, task: undefined, before: undefined, text: query['task'] })}>
             {t.search.asPart(query['task'])}
+          </a>
+        )}
+        {name && !query['key'] && (
+          <a href={addressOf('runs', { ...query, task: undefined, text: undefined, before: undefined, key: name })}>
+            {t.search.asKey(name)}
           </a>
         )}
         <a href="runs">{t.clearFilter}</a>

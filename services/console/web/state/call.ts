@@ -54,13 +54,18 @@ export async function send(method: string, path: string, body?: unknown, signal?
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
     });
   } catch {
-    throw new CallError({ code: 'unavailable', reason: 'CONSOLE_AWAY', message: 'the console does not answer' });
+    throw noAnswer();
   }
   if (response.status === 204) return undefined;
   const answer: unknown = await response.json().catch(() => undefined);
+  if (response.ok && answer === undefined) throw noAnswer();
   if (response.ok) return answer;
   const fallback = { code: 'unavailable', reason: 'PROXY', message: `HTTP ${response.status}` };
   const failure = (answer as Failure | undefined) ?? fallback;
   if (response.status === 401) endSession('refusal');
   throw new CallError(failure);
+}
+
+function noAnswer(): CallError {
+  return new CallError({ code: 'unavailable', reason: 'CONSOLE_AWAY', message: 'the console does not answer' });
 }

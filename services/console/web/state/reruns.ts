@@ -53,17 +53,24 @@ export function requestOf(
   };
 }
 
+/** Makes the call page by page, and yields each answer. */
+export async function* retryPages(
+  request: Request<'JobService/RetryJobs'>,
+): AsyncGenerator<Response<'JobService/RetryJobs'>> {
+  let token = '';
+  do {
+    const page = await call('JobService/RetryJobs', { ...request, page_token: token });
+    yield page;
+    token = page.next_page_token ?? '';
+  } while (token !== '');
+}
+
 /** Calls back with each page of an answer. Ends early when `take` returns false. */
 export async function eachPage(
   request: Request<'JobService/RetryJobs'>,
   take: (page: Response<'JobService/RetryJobs'>) => boolean,
 ): Promise<boolean> {
-  let token = '';
-  do {
-    const page = await call('JobService/RetryJobs', { ...request, page_token: token });
-    if (!take(page)) return false;
-    token = page.next_page_token ?? '';
-  } while (token !== '');
+  for await (const page of retryPages(request)) if (!take(page)) return false;
   return true;
 }
 

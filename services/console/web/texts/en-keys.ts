@@ -17,6 +17,7 @@ export const enKeys = {
   own: (limit: string): string => `${limit} (own)`,
   pause: 'Pause',
   pauseTitle: (key: string): string => `Pause ${key}?`,
+  noJobs: 'No due job has exactly this key, so check its spelling.',
   pauseHelp: 'No job of the key starts during the pause. Running jobs continue, and new ones are accepted.',
   isPaused: (key: string): string => `${key} is paused.`,
   resume: 'Resume',

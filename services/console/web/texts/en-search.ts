@@ -7,6 +7,8 @@ export const enSearch = {
     inRuns: 'task, title or message',
     inSchedules: 'task, title or group',
     inPayloads: 'Also in payloads',
+    runsOfKey: 'runs of this key',
+    asKey: (text: string): string => `Find the runs of the key "${text}"`,
     runsWith: 'runs that contain this',
     schedulesWith: 'schedules that contain this',
     exactFirst: 'Runs with exactly this task id come first.',

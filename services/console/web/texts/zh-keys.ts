@@ -19,6 +19,7 @@ export const zhKeys = {
   own: (limit) => `${limit}（单独设置）`,
   pause: '暂停',
   pauseTitle: (key) => `暂停 ${key}？`,
+  noJobs: '没有到期任务使用与此完全相同的键，请检查拼写。',
   pauseHelp: '暂停期间，该键不会启动任何任务。运行中的会继续，新任务仍会接收。',
   isPaused: (key) => `${key} 已暂停。`,
   resume: '恢复',

@@ -9,6 +9,8 @@ export const zhSearch = {
     inRuns: '任务、标题、类型或消息',
     inSchedules: '任务、标题、类型或分组',
     inPayloads: '同时搜索任务数据',
+    runsOfKey: '此键的运行',
+    asKey: (text) => `查找键“${text}”的运行`,
     runsWith: '包含此文本的运行',
     schedulesWith: '包含此文本的定时计划',
     exactFirst: '任务 ID 完全相同的运行排在最前。',

@@ -17,7 +17,7 @@ const same: [string, string, string][] = [
   ],
   ['addresses', 'connect ECONNREFUSED 10.0.0.1:5432', 'connect ECONNREFUSED 10.0.17.2:6432'],
   ['e-mail addresses', 'SMTP refused bob@example.com', 'SMTP refused li.na+账单@例子.example.org'],
-  ['links', 'GET https://api.example.com/v1/a?b=1 gave 503', 'GET http://localhost/x gave 502'],
+  ['links', 'GET https://api.example.com/v1/a?b=1 gave 503', 'GET http://localhost/x gave 503'],
   ['quoted names', 'relation "orders_1" does not exist', 'relation "customers" does not exist'],
   ['single quotes', "no such table: 'a'", "no such table: 'it is b'"],
   ['Chinese quotes', '找不到“订单一”', '找不到“客户”'],
@@ -35,6 +35,7 @@ const same: [string, string, string][] = [
   ['the shard whose script failed', '1 of 20 shards failed\n2: exit code 1', '1 of 20 shards failed\n13: exit code 1'],
   ['the order that met a status', 'order 404 got status code 503', 'order 500 got status code 503'],
   ['counts and times of three digits', 'response timeout: 500 ms, 404 rows', 'response timeout: 450 ms, 512 rows'],
+  ['counts of rows', 'the query returned 404 rows', 'the query returned 512 rows'],
   ['postal codes', 'no city for the code 101', 'no city for the code 402'],
   ['blanks', 'disk  full', 'disk full\n\n'],
 ];
@@ -87,6 +88,8 @@ describe('the cause of a failure', () => {
   it.each([
     ['Request failed with status code #', 503, 400],
     ['SMTP #', 421, 550],
+    ['Stripe returned #', 503, 402],
+    ['got # from the bank', 503, 429],
     ['Error: #-4.7.0 try again', 421, 451],
     ['HTTP Error #: no', 429, 500],
     ['unexpected reply HTTP/1.1 #', 404, 502],

@@ -16,14 +16,12 @@ export function openOnes(
     const verdict = (await failures.add([run])).of(run.id);
     return verdict !== undefined && verdict.state !== 'OPEN';
   };
-  const isOpen = async (row: InstanceRow): Promise<boolean> => {
-    if (row.parent === undefined) return failures.of(row.id)?.state === 'OPEN';
-    if (!settledByParent.has(row.parent)) settledByParent.set(row.parent, await isRunSettled(row));
-    return !row.dismissal && !settledByParent.get(row.parent);
-  };
+  const isOpen = ({ id, parent, dismissal }: InstanceRow): boolean =>
+    parent === undefined ? failures.of(id)?.state === 'OPEN' : !dismissal && !settledByParent.get(parent);
   return async (rows) => {
-    const open: InstanceRow[] = [];
-    for (const row of rows) if (await isOpen(row)) open.push(row);
-    return open;
+    for (const row of rows)
+      if (row.parent !== undefined && !settledByParent.has(row.parent))
+        settledByParent.set(row.parent, await isRunSettled(row));
+    return rows.filter(isOpen);
   };
 }
