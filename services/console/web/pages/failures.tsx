@@ -80,7 +80,7 @@ export function Failures(): JSX.Element {
   const inBackoff = backoffCount(
     queues.filter((queue) => !filter.node_group || queue.node_group === filter.node_group),
   );
-  const { causes: listed = [], more: unlisted, searched_after: unread } = all.data ?? {};
+  const { causes: listed = [], more: unlisted, searched_after: unread } = found.data ?? {};
   const isSettled =
     !isSearching && num(unlisted) + num(unread) === 0 && listed.every((cause) => openCount(cause) === 0);
   return (
