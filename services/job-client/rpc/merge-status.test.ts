@@ -130,6 +130,11 @@ describe('mergeNodes', () => {
 });
 
 describe('mergeQueues', () => {
+  it('keeps the pause and the cause that only the owner knows, also if it answers last', () => {
+    const known = { paused_until: 5, cause: { reason: 'WAIT_REASON_PAUSED', message: 'paused', until: 5 } } as const;
+    expect(mergeQueues([[queue('a', { feedback: 1 })], [queue('a', known)]])).toMatchObject([known]);
+  });
+
   it('takes the queue of each group from its owner, and counts owed results once', () => {
     const seen = mergeQueues([
       [queue('a', { ready: 3, oldest_ready_at: 50, workers: 1 }), queue('clients', { feedback: 4, feedback_dead: 1 })],

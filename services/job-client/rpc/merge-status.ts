@@ -55,6 +55,8 @@ export function mergeQueues(lists: readonly (readonly Queue__Output[])[]): Queue
 
 function mergeQueue(a: Queue__Output, b: Queue__Output): Queue__Output {
   return {
+    // Only the owner has the optional fields.
+    ...b,
     ...a,
     waiting: a.waiting + b.waiting,
     held_by_key: a.held_by_key + b.held_by_key,
