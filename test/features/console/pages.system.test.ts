@@ -141,6 +141,7 @@ describe('the console', () => {
     await page.keyboard.type('sales-rep');
     await page.getByRole('option', { name: /sales-report.* schedule · reports/ }).waitFor();
     await page.keyboard.press('Enter');
+    await page.waitForURL(/schedules.*sales-report/);
     await shows('Last runs', 'cannot read table');
     await page.keyboard.press('j');
     await page.keyboard.press('Enter');

@@ -212,14 +212,16 @@ function Search({ close }: { close: () => void }): JSX.Element {
   };
   // Enter waits for the task with the typed id, so that it never opens one with a similar id in its place.
   const [isEntered, setEntered] = useState(false);
+  const isDecided = ofTask.id === wanted || chosen > 0;
   useEffect(() => {
-    if (isEntered && (ofTask.id === wanted || chosen > 0)) follow(shown[chosen]);
-  }, [isEntered, ofTask]);
+    if (isEntered && isDecided) follow(shown[chosen]);
+  }, [isEntered, isDecided]);
   const onKey = (event: KeyboardEvent): void => {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     if (step !== undefined) choose((chosen + step + shown.length) % Math.max(shown.length, 1));
-    else if (event.key === 'Enter') setEntered(true);
-    else return;
+    else if (event.key !== 'Enter') return;
+    else if (isDecided) follow(shown[chosen]);
+    else setEntered(true);
     event.preventDefault();
   };
   return (
