@@ -42,7 +42,8 @@ export async function changedRuns(
     const { instance_id: id, instance_ids: ids, instance_count: count } = reply as NamedRuns;
     return { ...(await runWithId(store, id ?? ids?.[0] ?? record.target, record)), runCount: count ?? 1 };
   }
-  if (listed.length === 0) return undefined;
+  // An erasure also covers ignored duplicates, which its reply does not list.
+  if (listed.length === 0) return name === 'JobService/EraseJobs' ? noRuns : undefined;
   const parents = new Set(listed.flatMap((run) => run?.parent || []));
   const taskIds = listed.flatMap((run) => (run?.parent ? [] : (run?.job?.task_id ?? [])));
   for (const id of parents) taskIds.push(...(await runWithId(store, id, record)).taskIds);
