@@ -13,7 +13,10 @@ type Call = <Name extends UnaryName>(name: Name, request: RequestOf<Name>) => Pr
 
 it('keeps every promise and every lease beside workers that poll', async () => {
   const all = { handedOut: 0, lost: 0 };
-  for (let seed = firstSeedWithPollers; seed < firstSeedWithPollers + sized(1, 10); seed++) {
+  // Each further call of the store changes what a seed plays, so seeds are added until the pollers have had enough to do.
+  const needsMore = (seeds: number): boolean =>
+    seeds < sized(1, 10) || (seeds < 5 && (all.handedOut <= 50 || all.lost === 0));
+  for (let seed = firstSeedWithPollers; needsMore(seed - firstSeedWithPollers); seed++) {
     const { violations, polled } = await simulate(seed);
     expect(violations, `npm run simulate -- --seed ${seed} --verbose`).toEqual([]);
     all.handedOut += polled.handedOut;
