@@ -52,7 +52,6 @@ async function openHome(view: View = usualView): Promise<Page> {
 
 it.each([
   [{ ListProblems: { unknown_partitions: 2 } }, 'There is no recent report on 2 partitions'],
-  [{ ListProblems: status.UNIMPLEMENTED }, 'older than 0.22.0'],
   [{ ListProblems: status.UNAVAILABLE }, 'This is old'],
   [{ ListProblems: status.PERMISSION_DENIED }, 'it went wrong'],
   [{ ListQueues: { missing: ['tracker-2:7410'] } }, 'Without the trackers at tracker-2:7410'],

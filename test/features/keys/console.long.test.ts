@@ -156,7 +156,7 @@ it('runs a waiting job now, or says why it still waits', async () => {
   await page.getByRole('button', { name: 'Run now' }).waitFor({ state: 'detached' });
 
   await page.goto(`${cluster.url}audit`);
-  await page.getByRole('link', { name: `moved job ${await idOf('acme-4')} of group demo ahead` }).waitFor();
+  await page.getByRole('link', { name: 'moved job acme-4 of group demo ahead' }).waitFor();
 });
 
 it('shows the key and start_within of a schedule, and keeps them through an edit', async () => {

@@ -148,7 +148,7 @@ const runner = (): Kind => ({
     cron_expression: '0 3 * * *',
     'calendar.shift': 'Are left out (default without a data period)',
     'calendar.open_day': '-1',
-    'blocking_policy.strategy': 'The next one is discarded (default)',
+    'blocking_policy.strategy': 'The next one is discarded, but a data period waits',
     'misfire_policy.threshold': '',
     'data_period.offset': '',
     priority: '',
