@@ -19,7 +19,7 @@ export interface DrainedNode {
   isLimited?: boolean | undefined;
 }
 
-/** What a user drains. */
+/** A user's drain of a node, or of its workers in one group. */
 export type Drain = Pick<DrainedNode, 'nodeId' | 'group' | 'isLimited'>;
 
 /** Schema of the document. Data from the registry is untrusted, so its size and form are checked. */

@@ -211,7 +211,7 @@ export interface KeyRow {
   waitingHolder?: string | undefined;
 }
 
-/** What a listed key has: live runs, own limits, or a pause or a rest, which may be over. */
+/** The trait by which keys are listed: live runs, own limits, or a pause or a rest, which may be over. */
 export type KeyTrait = 'runs' | 'limits' | 'pause';
 
 /** A maximum for `findKeys` that no count reaches. */

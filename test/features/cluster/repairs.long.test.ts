@@ -1,4 +1,4 @@
-/** What operators do, on PostgreSQL and across the restarts of a cluster. */
+/** Bulk retries and drains, on PostgreSQL and across the restarts of a cluster. */
 import { expect, it, onTestFinished } from 'vitest';
 import { Cluster } from '../../harness/cluster/cluster.ts';
 import { Load } from '../../harness/cluster/load.ts';

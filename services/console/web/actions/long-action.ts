@@ -7,7 +7,7 @@ import type { Request, Run } from '../state/calls.ts';
 import { keepingPage } from '../state/keep-page.ts';
 import { t } from '../texts/texts.ts';
 
-/** What has become of one object: `stopping` is a run that is being cancelled, and `skipped` needed no change. */
+/** The effect of an action on one object: `stopping` is a run that is being cancelled, and `skipped` needed no change. */
 export type Effect = 'changed' | 'stopping' | 'skipped' | { refusal: unknown };
 
 /** The steps of an action, each with its effects. */

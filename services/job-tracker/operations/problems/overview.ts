@@ -109,9 +109,10 @@ function marked(problems: readonly (Problem & { isStale: boolean })[], catalog: 
 export function listedProblems(problems: readonly ShownProblem[]): ShownProblem[] {
   const counted = new Set<string>();
   const isDouble = (problem: ShownProblem): boolean => {
-    const { kind, rule, instance_id: id, count } = problem;
+    const { kind, rule, instance_id: id, count, silencedUntil } = problem;
     if (rule === '' || !problemKind(kind).countsEnds) return false;
-    const names = [keyOf({ ...problem, rule: '' }), `${kind} ${id} ${count}`];
+    // A silenced problem must not hide one that is not.
+    const names = [keyOf({ ...problem, rule: '' }), `${kind} ${id} ${count} ${silencedUntil > 0}`];
     const isKnown = names.some((name) => counted.has(name));
     for (const name of names) counted.add(name);
     return isKnown;

@@ -40,7 +40,7 @@ final class HeldAttempt {
   volatile long renewedAt;
   /** Whether the attempt has its thread. */
   volatile boolean isStarted;
-  /** What that thread runs, and the time by which it should have begun. */
+  /** The work of that thread, and the time by which it should have begun. */
   volatile Runnable work;
   volatile long carrierDueAt = Long.MAX_VALUE;
   /** Whether the tracker has answered the end. */
