@@ -253,25 +253,27 @@ public class ApiCases {
     return null;
   }
 
-  /** Runners compute on all cores until a further job has run. */
+  /** Runners compute on all cores until a further job has run. Only on a virtual thread would an interrupt end its queries. */
   static Object busyCores() throws InterruptedException {
     int cores = Runtime.getRuntime().availableProcessors();
     var compute = JobType.of("busy", "compute", Void.class);
     var quick = JobType.of("busy", "quick", Void.class);
     var computing = new CountDownLatch(cores);
     var hasRun = new CountDownLatch(1);
+    var quickThread = new CompletableFuture<Thread>();
     var worker = new Worker(client, "busy").slots(cores + 1)
         .voidRunner(compute, (none, job) -> {
           computing.countDown();
           while (hasRun.getCount() > 0) Thread.onSpinWait();
         })
-        .voidRunner(quick, (none, job) -> hasRun.countDown())
+        .voidRunner(quick, (none, job) -> quickThread.complete(Thread.currentThread()))
         .start();
     try (worker) {
       client.submitMany(Collections.nCopies(cores, compute.job(null)));
       computing.await();
       client.submit(quick.job(null));
-      print("beside-computing", hasRun.await(1, TimeUnit.MINUTES));
+      var thread = quickThread.completeOnTimeout(null, 1, TimeUnit.MINUTES).join();
+      print("beside-computing", thread != null && thread.isVirtual());
       hasRun.countDown();
     }
     return null;

@@ -40,9 +40,7 @@ final class HeldAttempt {
   volatile long renewedAt;
   /** Whether the attempt has its thread. */
   volatile boolean isStarted;
-  /** The work of that thread, and the time by which it should have begun. */
-  volatile Runnable work;
-  volatile long carrierDueAt = Long.MAX_VALUE;
+  volatile long startedAt;
   /** Whether the tracker has answered the end. */
   volatile boolean isReleased;
   volatile long endedAt;
@@ -100,19 +98,18 @@ final class HeldAttempt {
     return JobType.nameOf(task.getJob().getType());
   }
 
-  /** Gives the attempt to the calling thread, which must then call {@link #run}. Returns false if it has ended, or has a thread. */
+  /** Gives the attempt to the calling thread, which must then call {@link #run}. Returns false if it has ended. */
   synchronized boolean claim() {
-    if (end != null || beganAt >= 0) return false;
+    if (end != null) return false;
     thread = Thread.currentThread();
     beganAt = Time.now();
     return true;
   }
 
-  /** Returns true once, if no thread has claimed the attempt by {@link #carrierDueAt}. */
-  synchronized boolean lacksCarrier() {
-    if (end != null || beganAt >= 0 || Time.now() < carrierDueAt) return false;
-    carrierDueAt = Long.MAX_VALUE;
-    return true;
+  /** Returns how long its thread has waited to begin, or 0 after its end. */
+  synchronized long carrierWaitMs() {
+    if (!isStarted || end != null) return 0;
+    return (beganAt < 0 ? Time.now() : beganAt) - startedAt;
   }
 
   void run(Runner runner, JobContext job) {

@@ -41,7 +41,7 @@ final class Session {
   /** Time after a start in which results wait for those of the other new attempts, so that short jobs share a call. */
   private static final long GATHER_MS = 3;
   private static final long TICK_MS = 100;
-  /** Wait for a virtual thread, after which an attempt gets a platform thread. The JVM takes no computing thread off its carrier. */
+  /** For each such time that an attempt has waited to begin, the JVM gets one more of its {@link Carriers} until that attempt ends. */
   private static final long CARRIER_WAIT_MS = 500;
   /** Time that a goodbye may take, and so delay the stop. */
   private static final long GOODBYE_MS = 500;
@@ -61,8 +61,6 @@ final class Session {
   private final RunLogs logs;
   /** A runner's thread may start the next one, which must inherit nothing from it. */
   private final ThreadFactory runnerThreads = Thread.ofVirtual().name("lts-runner").inheritInheritableThreadLocals(false).factory();
-  private final ThreadFactory spareThreads =
-      Thread.ofPlatform().name("lts-runner").daemon().inheritInheritableThreadLocals(false).factory();
   private final ClassLoader classLoader = Thread.currentThread().getContextClassLoader();
   private final List<Thread> loops = new ArrayList<>();
   private final Set<HeldAttempt> held = new LinkedHashSet<>();
@@ -78,6 +76,8 @@ final class Session {
   /** The held attempts whose ends are in open calls. */
   private final Set<HeldAttempt> sending = new HashSet<>();
   private int reserved;
+  /** Only the thread that stops runners uses it. */
+  private int addedCarriers;
   /** The attempts of the last reply, and their start. */
   private List<HeldAttempt> newest = List.of();
   private long newestAt;
@@ -303,23 +303,24 @@ final class Session {
     job.feed.server = values -> client.call(JobServiceGrpc.getEmitMethod(), values);
     job.newJournal = () -> new Journal(client, attempt, settings.poll().getNodeId());
     job.keyRests = rest -> client.call(JobServiceGrpc.getRestKeyMethod(), rest);
-    attempt.work = () -> {
+    var thread = runnerThreads.newThread(() -> {
       if (!attempt.claim()) return;
       try {
         attempt.run(settings.runners().get(attempt.type()), job);
       } finally {
         onReturn(attempt);
       }
-    };
-    attempt.carrierDueAt = Time.now() + CARRIER_WAIT_MS;
-    startThread(runnerThreads, attempt);
+    });
+    thread.setContextClassLoader(classLoader);
+    attempt.startedAt = Time.now();
+    thread.start();
     attempt.isStarted = true;
   }
 
-  private void startThread(ThreadFactory threads, HeldAttempt attempt) {
-    var thread = threads.newThread(attempt.work);
-    thread.setContextClassLoader(classLoader);
-    thread.start();
+  private void setAddedCarriers(long wanted) {
+    int count = (int) Math.min(wanted, settings.slots());
+    if (count != addedCarriers) Carriers.add(count - addedCarriers);
+    addedCarriers = count;
   }
 
   private synchronized void onReturn(HeldAttempt attempt) {
@@ -373,7 +374,6 @@ final class Session {
     Thread.sleep(TICK_MS);
     long pastGrace = isStopping() ? Time.now() - stoppedAt - settings.graceMs() : -1;
     for (var attempt : attempts()) {
-      if (attempt.lacksCarrier()) startThread(spareThreads, attempt);
       // The last tenth of the lease is the runner's time to stop.
       if (attempt.isStarted && Time.now() - attempt.renewedAt > leaseMs - leaseMs / 10) attempt.stop(Stop.LEASE_LOST);
       // A stopping worker takes no parts, so a run that waits for them moves at once, unless it may not run again.
@@ -383,6 +383,7 @@ final class Session {
       attempt.abandonAfter(settings.stopWaitMs());
       attempt.failForLateStep(settings.stopWaitMs());
     }
+    setAddedCarriers(attempts().stream().mapToLong(attempt -> attempt.carrierWaitMs() / CARRIER_WAIT_MS).sum());
     synchronized (this) {
       active.forEach(this::startRunner);
       // Some attempts end without their runner.
@@ -397,6 +398,7 @@ final class Session {
       var what = attempt.end() == null ? " ignores its interrupt" : " could not deliver its result";
       Log.write(Level.ERROR, attempt + what + "; it is lost when its lease ends");
     }
+    setAddedCarriers(0);
     sayGoodbye(true).join();
     Log.write(Level.INFO, "worker " + settings.poll().getNodeId() + " has stopped");
     ended.complete(null);
