@@ -158,9 +158,13 @@ it('sorts all schedules and not only the first page, and keeps the order in the 
 it('sorts all types by their duration, also the one that the first page lacks', async () => {
   const quick = Array.from({ length: 100 }, (_, at) => `quick-${at}`);
   const runners = Object.fromEntries(quick.map((type) => [type, () => 'done']));
-  const slow = (): Promise<void> => systemClock.sleep(1_500);
+  const slow: Runner = ({ job }) => systemClock.sleep(Number(job.extParams.ms));
   await suite.startWorker('kinds', { nodeGroup: 'kinds', runners: { ...runners, slow } });
-  await Promise.all(['slow', ...quick].map((type) => suite.run(type, { node_group: 'kinds', type })));
+  const began = systemClock.now();
+  await Promise.all(quick.map((type) => suite.run(type, { node_group: 'kinds', type })));
+  // However busy the machine is, no quick run has taken more than half of this.
+  const ms = String(2 * (systemClock.now() - began));
+  await suite.run('slow', { node_group: 'kinds', type: 'slow', ext_params: { ms } });
   await eventually(
     async () =>
       (await post(desk.url, 'StatisticsService/ListTypes', { node_group: 'kinds', page_size: 200 })).match(
