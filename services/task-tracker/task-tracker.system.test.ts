@@ -1,9 +1,11 @@
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { z } from 'zod';
 import { silentLogger } from '../../shared/log/logger.ts';
 import { eventually } from '../../test/kit/eventually.ts';
 import { taskOf } from '../../test/kit/fake-tracker-for-workers.ts';
 import { cleanUp, fakeTracker, gate, keepStreamThread, startWorker } from '../../test/kit/worker.ts';
 import { DoNotRetry, Outcome, RetryLater, type RunnerContext, type Runners } from './index.ts';
+import { jobType } from './job-type.ts';
 
 beforeAll(keepStreamThread);
 afterEach(cleanUp);
@@ -80,11 +82,12 @@ describe('a worker', () => {
     ]);
   });
 
-  it('logs each run that fails, with its cause', async () => {
+  it('logs each run that fails, with its cause, but none that it leaves to a newer worker', async () => {
     const tracker = await fakeTracker();
     const lines: unknown[] = [];
     const log = { ...silentLogger, warn: (event: string, fields?: object) => void lines.push({ event, ...fields }) };
     const runners: Runners = {
+      ...jobType({ type: 'mail', node_group: 'g', payload: z.object({}) }).runner(() => 'sent'),
       done: () => 'fine',
       no: () => Outcome.failed('not today'),
       thrown: () => {
@@ -94,6 +97,9 @@ describe('a worker', () => {
     await startWorker(tracker, runners, { log });
     tracker.session.tasks(['done', 'no', 'thrown', 'other'].map((type) => taskOf({ type })));
     await eventually(() => tracker.results.length === 4);
+    tracker.session.tasks([taskOf({ type: 'mail', payload: Buffer.from('{"lang":"zh"}'), whole_payload: true })]);
+    await eventually(() => tracker.results.length === 5);
+    expect(tracker.results[4]).toMatchObject({ end_cause: 'END_CAUSE_UNKNOWN_MEMBERS' });
     expect(lines).toMatchObject([
       { event: 'run.failed', task: 't', attempt: 1, outcome: 'FAILED', message: 'not today' },
       { event: 'run.failed', outcome: 'EXCEPTION', message: expect.stringContaining('Error: broken') },

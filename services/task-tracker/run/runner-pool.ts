@@ -81,6 +81,8 @@ export class RunnerPool {
     this.#freeSlot(run);
     this.#deps.onEnd?.(run);
     if (run.outcome !== 'ATTEMPT_OUTCOME_EXCEPTION' && run.outcome !== 'ATTEMPT_OUTCOME_FAILED') return;
+    // The job goes to another worker. The JobTracker reports it if there is none.
+    if (run.endCause === 'END_CAUSE_UNKNOWN_MEMBERS') return;
     const outcome = run.outcome.slice('ATTEMPT_OUTCOME_'.length);
     this.#deps.log.warn('run.failed', { instanceId, attempt, task: run.taskId, outcome, message: run.message });
   }
