@@ -69,7 +69,7 @@ export class Cancellation {
       throw new LtsError(
         'INSTANCE_NOT_FOUND',
         id === ''
-          ? `group ${nodeGroup} has no task ${taskId} to cancel; it has ended, or the id or the group is wrong`
+          ? `group ${nodeGroup} has no task ${taskId} to cancel; it has ended, it is still in an outbox, or the id or the group is wrong`
           : `group ${nodeGroup} has no instance ${id}; check the id and the group, or it was an ignored duplicate, whose id cancels nothing`,
       );
     }

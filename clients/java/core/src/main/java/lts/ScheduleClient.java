@@ -7,8 +7,8 @@ import java.util.Optional;
 import lts.proto.*;
 
 /**
- * Manages the schedules of one group, each by its task id. {@link #put} and {@link #get} need the role submit,
- * and the other calls the role operate.
+ * Manages the schedules of one group, each by its task id. The role submit allows {@link #put}, {@link #get}
+ * and {@link #delete}. The other calls need the role operate.
  */
 public final class ScheduleClient {
   /** What a call has done to a schedule. ENDED means that a declared one has ended or was deleted, and is not created again. */
