@@ -381,12 +381,12 @@ export class JobClient {
   }
 
   /**
-   * Returns a page of runs, newest first. Without `with_jobs`, their jobs have no payloads, parameters and options, and
-   * `job_incomplete` says so. A page may be short although there is a next one.
+   * Returns a page of runs, newest first. With `with_jobs: false` it is faster, but their jobs have no payloads, parameters
+   * and options, and `job_incomplete` says so. A page may be short although there is a next one.
    */
   async list(filter: JobFilter = {}): Promise<ListInstancesResponse__Output> {
     this.#requireOpen();
-    const request = checkJobFilter(filter);
+    const request = { ...checkJobFilter(filter), with_jobs: filter.with_jobs ?? true };
     return callOwner(this.#deps, 'AdminService/ListInstances', request, searchTimeoutMs);
   }
 

@@ -89,7 +89,7 @@ export interface JobType<Input, Output = Input> {
   step(payload?: Input, options?: StepJobOptions): NewStepJob;
   /** Makes a part for `runPart` or `runParts`, which has the group, key and retries of this type. The name is unique within its run. */
   part(name: string, payload: Input, options?: StepJobOptions): JobPart;
-  /** Reads the payload of a run from `get`, or from `list` with `with_jobs`. Throws INVALID_ARGUMENT if it does not fit. */
+  /** Reads the payload of a run from `get` or `list`. Throws INVALID_ARGUMENT if it does not fit. */
   payload(run: ListedRun): Output;
   /** Makes the runners of this type, to spread into others. Their worker declares its rules and limits. A payload that no worker can read ends FAILED without a retry. */
   runner(run: (payload: Output, context: RunnerContext) => unknown): Record<string, Runner>;
@@ -294,7 +294,7 @@ function readPayload(checker: Checker<unknown>, { job, job_incomplete: isIncompl
   if (job === null || isIncomplete)
     throw new LtsError(
       'INVALID_ARGUMENT',
-      'the run has no payload; list with with_jobs, as a caller who may see payloads',
+      'the run has no payload; list it as a caller who may see payloads, and leave with_jobs unset',
     );
   if (job.type !== checker.type) refuse('type', job.type, `only a run of ${checker.type} has its payload`);
   return checker.read(new TextDecoder().decode(job.payload));

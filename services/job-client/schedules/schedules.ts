@@ -151,9 +151,9 @@ export class Schedules {
     return schedule;
   }
 
-  /** Returns a page of schedules, by group and task. Their jobs are complete only with `with_jobs`. */
+  /** Returns a page of schedules, by group and task. With `with_jobs: false`, their jobs are incomplete. */
   async list(filter: ScheduleFilter = {}): Promise<ListSchedulesResponse__Output> {
-    const request = checkScheduleList(filter);
+    const request = { ...checkScheduleList(filter), with_jobs: filter.with_jobs ?? true };
     return this.#call('ScheduleService/ListSchedules', request);
   }
 

@@ -111,7 +111,7 @@ async function observe(jobs: readonly { job: Job; probe: Probe }[]): Promise<(st
   await startWorkers();
   await stage.advance(30 * minuteMs);
   const listed = async (filter: object): Promise<unknown[]> => {
-    const { instances } = await client.list({ node_group: 'g', with_jobs: true, ...filter });
+    const { instances } = await client.list({ node_group: 'g', ...filter });
     return Promise.all(
       instances.map(async ({ state, ended_at, job, instance_id: parent }) => [
         state,

@@ -74,7 +74,7 @@ describe.each(['sqlite', 'postgres'] as const)('the health of runs and schedules
       await run(task);
     }
     const first = await suite.client.schedules.list({ failing: true, page_size: 1 });
-    expect(first.schedules).toMatchObject([{ job: { task_id: 'a' }, job_incomplete: true }]);
+    expect(first.schedules).toMatchObject([{ job: { task_id: 'a' }, job_incomplete: false }]);
     expect(await tasksOf({ failing: true, page_token: first.next_page_token })).toEqual(['b']);
     expect(await tasksOf({ failing: true, node_group: otherGroup })).toEqual([]);
     isFailing.delete('a');

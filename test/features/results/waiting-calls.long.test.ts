@@ -31,11 +31,11 @@ it('calls that wait through a gateway hold up no other call, and may wait longer
   expect(states.filter((state) => state === 'INSTANCE_STATE_CANCELLED').length).toBe(300);
   expect(await long).toBe('INSTANCE_STATE_READY');
 
-  const list = async (whole: boolean): Promise<unknown> =>
-    (await client.list({ node_group: 'g', task_id: 'left', with_jobs: whole })).instances;
-  expect(await list(false)).toMatchObject([{ job_incomplete: true }]);
-  expect(await list(true)).toMatchObject([{ job_incomplete: false, job: { ext_params: { day: 'monday' } } }]);
+  const list = async (options: object): Promise<unknown> =>
+    (await client.list({ node_group: 'g', task_id: 'left', ...options })).instances;
+  expect(await list({ with_jobs: false })).toMatchObject([{ job_incomplete: true }]);
+  expect(await list({})).toMatchObject([{ job_incomplete: false, job: { ext_params: { day: 'monday' } } }]);
   await client.submit({ task_id: 'daily', node_group: 'g', cron_expression: '@daily', ext_params: { a: 'b' } });
-  expect((await client.schedules.list({})).schedules).toMatchObject([{ job_incomplete: true }]);
-  expect((await client.schedules.list({ with_jobs: true })).schedules).toMatchObject([{ job_incomplete: false }]);
+  expect((await client.schedules.list({ with_jobs: false })).schedules).toMatchObject([{ job_incomplete: true }]);
+  expect((await client.schedules.list()).schedules).toMatchObject([{ job_incomplete: false }]);
 });

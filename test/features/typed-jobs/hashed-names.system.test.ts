@@ -118,7 +118,7 @@ it('an imported schedule is found by its name in the other scheduler, and is not
   await client.submit({ task_id: 'job-aab6dc346ba8', node_group, ...daily });
   await client.submit({ task_id: '日结', node_group, ...daily });
   await client.schedules.update({ task_id: '日结', node_group, cron_expression: '0 4 * * *' });
-  expect((await client.schedules.list({ with_jobs: true })).schedules).toMatchObject([
+  expect((await client.schedules.list()).schedules).toMatchObject([
     { job: { task_id: 'job-aab6dc346ba8', cron_expression: '0 4 * * *' } },
   ]);
 });

@@ -111,7 +111,7 @@ export async function operate(options: JobClientOptions, context: RunnerContext,
   const actions: Record<string, () => Promise<unknown>> = {
     options: () => makeOptions(client, `${node_group}-idle`),
     failed: async () => {
-      const filter = { node_group, type: 'bill', limit_key: text, with_jobs: true, page_size: 1_000 };
+      const filter = { node_group, type: 'bill', limit_key: text, page_size: 1_000 };
       const { instances } = await client.list({ ...filter, failure_state: 'OPEN' });
       return instances
         .map((run) => bill.payload(run).order)
