@@ -327,7 +327,7 @@ export const mutants: readonly Mutant[] = [
     file: `dist/${tracker}/core/dispatch/dispatcher.js`,
     from: 'ready.size + ready.aside.size + ready.parked.size + group.admitting + group.held',
     to: '0',
-    proof: simulated('keys.system', 'take turns at a single slot'),
+    proof: simulated('keys.system', 'take turns in a group of many workers'),
   },
   {
     guard: 'keys: a cancel frees the place of its key (PostgreSQL)',

@@ -81,6 +81,15 @@ it('lets keys with a backlog take turns at a single slot', async () => {
   expect(rows.map(({ policy }) => policy.limitKey).join('')).toBe('abcabcabc');
 });
 
+it('lets keys take turns in a group of many workers, whose free slots are filled a moment later', async () => {
+  const cluster = await start({ keys: { inOrder: true } }, { workThreads: 1, workersPerGroup: 16 });
+  const keys = Array.from({ length: 32 }, (_, at) => `key-${at}`);
+  const jobs = keys.flatMap((key) => times(2, { type: 'second', limit_key: key }));
+  const rows = (await submit(cluster, jobs, minute)).toSorted((a, b) => a.fence - b.fence);
+  expect(statesOf(rows)).toEqual(jobs.map(() => 'SUCCEEDED'));
+  expect(new Set(rows.slice(0, keys.length).map(({ policy }) => policy.limitKey)).size).toBe(keys.length);
+});
+
 it('starts a key at its rate, without a second burst after a takeover', async () => {
   const cluster = await start({ keys: { startsPerSecond: 0.02 } });
   const rows = await submit(cluster, times(4, { limit_key: 'a' }));

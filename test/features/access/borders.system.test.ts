@@ -73,7 +73,8 @@ function textOf(value: unknown): string {
 
 /** Whether an answer has something of the foreign group that its request did not have. */
 function reveals(answer: string, request: object): boolean {
-  const given = [...Object.values(request), (request as { job?: Job }).job?.node_group]
+  const { job, jobs = [] } = request as { job?: Job; jobs?: Job[] };
+  const given = [...Object.values(request), ...[job, ...jobs].map((each) => each?.node_group)]
     .flat()
     .filter((value) => typeof value === 'string' && value !== '*');
   const rest = given.reduce((text: string, value: string) => text.replaceAll(value, ''), answer) as string;
