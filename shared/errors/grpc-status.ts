@@ -97,7 +97,8 @@ function reasonOfCode(code: status, details = ''): Reason {
     case status.ALREADY_EXISTS:
       return 'INSTANCE_ID_CONFLICT';
     case status.RESOURCE_EXHAUSTED:
-      return 'TOO_MANY_CALLS';
+      // HTTP/2 has reset the call, as it does when it closes a connection on which very many calls have timed out.
+      return details.startsWith('Bandwidth exhausted') ? 'NO_TRACKER' : 'TOO_MANY_CALLS';
     case status.UNAVAILABLE:
       return 'NO_TRACKER';
     case status.DEADLINE_EXCEEDED:
